@@ -105,7 +105,7 @@ final class ArchiveStream {
 
     func damaged(_ reason: String) -> ArchiveError { ArchiveError("\(name) is damaged: \(reason). Take another copy") }
 
-    func truncated() -> ArchiveError { ArchiveError("\(name) is truncated: it ends before its content does. Copy it again, or take another copy") }
+    func truncated() -> ArchiveError { ArchiveError("\(name) is truncated: it ends before its content does. Copy it again, or use another copy") }
 
     /// Returns how many of `count` bytes there are.
     private func fill(_ count: Int) throws(ArchiveError) -> Int {

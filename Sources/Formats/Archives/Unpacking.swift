@@ -31,7 +31,7 @@ package struct Unpacking: Sendable {
         guard !head.isEmpty else { return }
         try ForeignFormat.refuse(head: head, of: file)
         guard let extent = DatabaseExtent(head: head) else {
-            throw ArchiveError("\(file) holds no snapshot: unpacked, it does not begin as a database does. Take another file")
+            throw ArchiveError("\(file) holds no snapshot: its unpacked content does not start with a database header. Use another file")
         }
         let (path, folder) = (target.path, Files.directory(of: target.path))
         let free = Int((try? Files.freeBytes(folder)) ?? .max)

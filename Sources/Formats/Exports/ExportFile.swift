@@ -72,7 +72,7 @@ package struct ExportFile {
         if isPartial { warnings.append("\(name) is the answer to a get that left out keys: it has \(entries.count) of \(statedCount)") }
         if let key = flaggedKeys.first {
             warnings.append(
-                "etcd has no place for the flags that Consul keeps with \(KeyText.count(flaggedKeys.count)) (first: \(KeyText.word(key)))")
+                "etcd cannot store the flags that Consul keeps with \(KeyText.count(flaggedKeys.count)) (first: \(KeyText.word(key)))")
         }
     }
 

@@ -136,7 +136,7 @@ struct ExportScanner {
             switch try take() {
             case Self.quote:
                 guard bits < 0x80 || String(validating: bytes, as: UTF8.self) != nil else {
-                    throw fault("a text is not UTF-8; save the file as UTF-8")
+                    throw fault("a string is not UTF-8; save the file as UTF-8")
                 }
                 return bytes
             case Self.backslash: try appendEscaped(to: &bytes)

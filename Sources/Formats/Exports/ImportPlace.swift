@@ -28,7 +28,7 @@ package struct ImportPlace {
     /// Gives the file's keys the names that they get in the cluster.
     package init(_ file: inout ExportFile, name: String, _ wish: Wish) throws(ExitError) {
         if let target = wish.target, target.starts(with: "--".utf8) {
-            throw .arguments("--prefix has taken the flag \(GoText.quote(target)) for its value; name the prefix")
+            throw .arguments("--prefix has taken the flag \(GoText.quote(target)) as its value; specify the prefix")
         }
         if let source = wish.source { try select(source, &file, name: name, moves: wish.target != nil) }
         // As with `consul kv import -prefix`, the keys of Consul go under the prefix with their whole names.
@@ -97,8 +97,8 @@ package struct ImportPlace {
         // An empty export empties its own prefix. Elsewhere, a file without a key for the prefix is mostly that of a mistyped one.
         if new != old || !file.entries.isEmpty, !file.keys.contains(where: { $0.starts(with: new) }) {
             throw .arguments(
-                "\(name) has no key under \(KeyText.word(old)), so --prune would delete all under \(KeyText.word(new)); "
-                    + "if that is meant, use `etcdctl del --prefix`")
+                "\(name) has no key under \(KeyText.word(old)), so --prune would delete all keys under "
+                    + "\(KeyText.word(new)); if that is intended, use `etcdctl del --prefix`")
         }
     }
 }

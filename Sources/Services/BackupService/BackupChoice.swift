@@ -33,7 +33,7 @@ struct BackupChoice {
             let ids = ([chosen.cluster] + rivals).map(\.hex).joined(separator: " or ")
             throw BackupFailure(
                 .storage,
-                "several clusters have made backups in \(place) at the same time: name the one that you mean with --cluster or ETCD_BACKUP_CLUSTER, "
+                "several clusters have made backups in \(place) at the same time: select a cluster with --cluster or ETCD_BACKUP_CLUSTER, "
                     + ids)
         }
         return chosen

@@ -103,7 +103,7 @@ final class BackupComparison {
         if let reason = objections.compactMap({ $0 }).first {
             try mark(backup, reason)
             logger.error(
-                "the cluster has lost data or was restored; a new history begins, and the end of the earlier one is kept",
+                "the cluster has lost data or was restored; a new history begins, and the end of the earlier history is kept",
                 ["reason": .string(reason), "last-backup-before": .string(last?.backup.name ?? "none")])
         } else if let end = ends.first(where: { $0.recording != recording && ($0.digest == 0 || outline.keys[$0.last] == nil) }) {
             try storage.store(HistoryBreak(at: backup, isCertain: false), reason: "the keys at revision \(end.last) could not be compared")

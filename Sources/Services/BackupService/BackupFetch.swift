@@ -175,7 +175,7 @@ final class BackupFetch {
             } else {
                 made.warnings.append(
                     "the recorder saw nothing from \(time(next.notBefore)) to \(time(next.seen)), so this is the state before that pause; "
-                        + "--at revision:\(next.revision) and later ones give the changes of that time")
+                        + "--at revision:\(next.revision) and later revisions include the changes made during the pause")
             }
         }
         if result.compactRevision > 0 { made.notes.append("compacted to revision \(result.compactRevision)") }
@@ -188,7 +188,7 @@ final class BackupFetch {
                 made.warnings.append("users and roles are as of \(point.snapshot.time), and may have changed by the point that was asked for")
             }
             if !result.finding.hasExactLeases {
-                made.warnings.append("leases without keys were not seen at that point, and are those of an earlier one")
+                made.warnings.append("leases without keys were not recorded at that point, so they come from an earlier point")
             }
         }
         guard !result.unknownLeases.isEmpty else { return }

@@ -6,8 +6,8 @@ import EtcdPlatform
 struct BackupListing {
     static let flags =
         StorageSettings.flags + [
-            CommandFlag("write-out", "w", .string, "table", "format of the output: table, json, or simple for the names alone"),
-            CommandFlag("periods", nil, .bool, "false", "show only the periods of which every second and revision can be restored"),
+            CommandFlag("write-out", "w", .string, "table", "format of the output: table, json, or simple for names only"),
+            CommandFlag("periods", nil, .bool, "false", "show only the periods in which every second and revision can be restored"),
             CommandFlag("verify", nil, .bool, "false", "read all backups and changes as fetch would, and fail if one is damaged or missing"),
             StoredBackups.identityFlag,
         ]
@@ -53,7 +53,7 @@ struct BackupListing {
             return
         }
         if !check.unread.isEmpty {
-            StandardStreams.errorLine("Warning: \(check.unread.count) encrypted backups were not checked; name their private key with --identity")
+            StandardStreams.errorLine("Warning: \(check.unread.count) encrypted backups were not checked; specify their private key with --identity")
         }
         guard !check.problems.isEmpty else { return }
         let advice = "Make a new backup with --once, and delete what is damaged; list --periods --verify shows what can be restored"

@@ -15,19 +15,20 @@ package enum BackupProgram {
     static func make() -> CommandTool {
         CommandTool(
             Command(
-                "etcd-backup", "Makes backups of an etcd cluster in time, and verifies each by restoring it.",
+                "etcd-backup", "Makes backups of an etcd cluster on a schedule, and verifies each by restoring it.",
                 text: """
-                    A snapshot becomes a backup only after a trial restore that has all that was acknowledged before, and the data of another member.
-                    If no other endpoint answers, the same member is asked. Upstream etcd stands still while it reads its data for that.
+                    A snapshot becomes a backup only after a trial restore. The restored data must include everything that was acknowledged
+                    before, and must match the data of another member. If no other endpoint answers, it is compared with the same member.
+                    Upstream etcd pauses while it reads its data for this comparison.
 
-                    `etcdutl snapshot restore` makes a cluster from it. Give that a new --initial-cluster-token: then it has a new id.
-                    Backups of other clusters, and so those from before such a
-                    restore, stay until you delete them. If the cluster keeps its id and has lost data, its last state from before
-                    that stays for --keep-ended-days.
+                    `etcdutl snapshot restore` makes a cluster from a backup. Pass it a new --initial-cluster-token, so that the cluster
+                    gets a new ID. Backups of other clusters, including backups from before such a restore, are kept until you delete them.
+                    If the cluster keeps its ID and has lost data, its last state before the loss is kept for --keep-ended-days.
 
-                    With --continuous all changes between the snapshots are recorded too, and `fetch` gives the state of any second or revision.
+                    With --continuous, all changes between snapshots are also recorded, and `fetch` can retrieve the state at any second or
+                    revision.
 
-                    Each flag can be given as a variable: --keep-daily is ETCD_BACKUP_KEEP_DAILY.
+                    Each flag can be set as an environment variable: for example, --keep-daily is ETCD_BACKUP_KEEP_DAILY.
                     """,
                 examples: """
                     etcd-backup --endpoints 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379 --to /backup

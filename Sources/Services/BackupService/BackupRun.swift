@@ -51,8 +51,8 @@ struct BackupRun {
         guard trial.revision >= before.revision else {
             throw BackupFailure(
                 .verification,
-                "the snapshot of \(member) ends at revision \(trial.revision), and the cluster was at \(before.revision) before: it is not kept. "
-                    + "A member that lags behind has given it, perhaps through a proxy; name the members themselves with --endpoints")
+                "the snapshot of \(member) ends at revision \(trial.revision), and the cluster was at \(before.revision) before: it is not "
+                    + "kept. It came from a lagging member, perhaps through a proxy; specify the members directly with --endpoints")
         }
         let witness = try compare(&trial, of: member, with: others, source, cluster, bytes: size(work.snapshot))
         var backup = Backup(seconds: seconds, cluster: cluster, revision: trial.revision, bytes: 0)
@@ -88,7 +88,7 @@ struct BackupRun {
         do throws(ToolError) { return try TrialRestore(snapshot, in: directory) } catch {
             // The store reports a full disk as one that cannot be written.
             guard room >= needed else {
-                throw BackupFailure(.space, "there is too little room for a trial restore: \(error); free space, or choose another --work-dir")
+                throw BackupFailure(.space, "there is not enough space for a trial restore: \(error); free space, or choose another --work-dir")
             }
             throw BackupFailure(.verification, "the snapshot cannot be restored, so it is not kept: \(error)")
         }

@@ -95,7 +95,7 @@ struct BackupSchedule {
                 continue
             }
             kept.backups.removeAll { $0 == backup }
-            logger.info("removed a backup that the rule no longer keeps", ["name": .string(backup.name)])
+            logger.info("removed a backup that the retention policy no longer keeps", ["name": .string(backup.name)])
         }
         state.note(kept)
         do throws(BackupFailure) {

@@ -19,28 +19,32 @@ struct BackupSettings: Sendable {
 
     static let flags: [CommandFlag] =
         StorageSettings.flags + [
-            CommandFlag("endpoints", nil, .strings, "http://localhost:2379", "members of the cluster; one gives the snapshot, another confirms it"),
-            CommandFlag("cacert", nil, .string, "", "authorities that may sign the certificates of --endpoints"),
-            CommandFlag("cert", nil, .string, "", "certificate of this service as a client of --endpoints"),
+            CommandFlag(
+                "endpoints", nil, .strings, "http://localhost:2379", "members of the cluster; one provides the snapshot, and another verifies it"),
+            CommandFlag("cacert", nil, .string, "", "CA file for verifying the certificates of --endpoints"),
+            CommandFlag("cert", nil, .string, "", "client certificate for connecting to --endpoints"),
             CommandFlag("key", nil, .string, "", "private key of --cert"),
-            CommandFlag("user", nil, .string, "", "sign in at --endpoints as this user, who needs the right to take snapshots"),
+            CommandFlag("user", nil, .string, "", "log in to --endpoints as this user, who needs the right to take snapshots"),
             CommandFlag("password", nil, .string, "", "password of --user"),
             CommandFlag("password-file", nil, .string, "", "file that holds the password of --user"),
-            CommandFlag("interval", nil, .duration, "1h", "time from one backup to the next"),
-            CommandFlag("keep-hourly", nil, .uint, "24", "keep the newest backup of each of the last so many hours that have one"),
-            CommandFlag("keep-daily", nil, .uint, "7", "keep the newest backup of each of the last so many days that have one"),
-            CommandFlag("keep-weekly", nil, .uint, "4", "the same for weeks; if all three are 0, everything is kept"),
+            CommandFlag("interval", nil, .duration, "1h", "interval between backups"),
+            CommandFlag(
+                "keep-hourly", nil, .uint, "24", "number of hourly backups to keep: the newest from each of the latest hours that have a backup"),
+            CommandFlag("keep-daily", nil, .uint, "7", "number of daily backups to keep: the newest from each of the latest days that have a backup"),
+            CommandFlag(
+                "keep-weekly", nil, .uint, "4",
+                "number of weekly backups to keep; if the hourly, daily and weekly numbers are all 0, everything is kept"),
             CommandFlag(
                 "keep-ended-days", nil, .uint, "90",
-                "keep the last state from before the cluster lost data or was restored for so many days; 0 keeps it until you delete it"),
+                "days to keep the last state from before the cluster lost data or was restored; 0 keeps it until you delete it"),
             CommandFlag(
                 "continuous", nil, .bool, "false", "also record all changes between the snapshots, so that fetch can give any second or revision"),
-            CommandFlag("keep-changes", nil, .duration, "24h", "keep the changes of that long, and the snapshot that they follow"),
+            CommandFlag("keep-changes", nil, .duration, "24h", "how long to keep recorded changes, and the snapshot that precedes them"),
             CommandFlag("compress", nil, .bool, "false", "compress backups and changes with zstd"),
             CommandFlag(
-                "encrypt-to", nil, .strings, "", "encrypt backups and changes to these public keys of age (age1...), or files with such keys"),
+                "encrypt-to", nil, .strings, "", "encrypt backups and changes to these age public keys (age1...), or files with such keys"),
             CommandFlag("listen-urls", nil, .strings, "http://localhost:8089", "where to serve /metrics and /health"),
-            CommandFlag("once", nil, .bool, "false", "make one backup and end, for cron; serves nothing"),
+            CommandFlag("once", nil, .bool, "false", "make one backup and exit, for cron; this mode serves nothing over HTTP"),
             CommandFlag("log-level", nil, .string, "info", "debug, info, warn or error"),
         ]
 
@@ -81,7 +85,7 @@ struct BackupSettings: Sendable {
         (isOnce, isContinuous) = (flags.bool("once"), flags.bool("continuous"))
         let changesRetention = flags.duration("keep-changes")
         (retention.changesSeconds, retention.endedDays) = (changesRetention.milliseconds / 1000, Int64(min(count("keep-ended-days"), 1 << 32)))
-        guard !flags.bool("once") || !flags.bool("continuous") else { throw UsageError("--once and --continuous exclude each other", status: 2) }
+        guard !flags.bool("once") || !flags.bool("continuous") else { throw UsageError("--once and --continuous cannot be used together", status: 2) }
         guard changesRetention > .zero else { throw Self.mistake("keep-changes", flags.text("keep-changes"), "must be more than 0") }
         let recipients = try Self.recipients(flags.list("encrypt-to"))
         // An empty variable sets nothing. An empty flag usually comes from a shell's variable that is not set.
@@ -118,7 +122,7 @@ struct BackupSettings: Sendable {
         (configuration.user, configuration.password) = (flags.text("user"), flags.text("password"))
         let passwordFile = flags.text("password-file")
         if !passwordFile.isEmpty {
-            guard configuration.password.isEmpty else { throw UsageError("--password and --password-file exclude each other", status: 2) }
+            guard configuration.password.isEmpty else { throw UsageError("--password and --password-file cannot be used together", status: 2) }
             do throws(FileError) { configuration.password = try Files.read(passwordFile, bytesMax: 1 << 16).string.firstLine } catch {
                 throw mistake("password-file", passwordFile, error.description)
             }

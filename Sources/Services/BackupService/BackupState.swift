@@ -26,14 +26,14 @@ final class BackupState: Sendable {
     init(interval: Interval) {
         self.interval = interval
         count = registry.gauge("etcd_backup_kept", help: "Verified backups of this cluster in the storage.")
-        duration = registry.gauge("etcd_backup_duration_seconds", help: "How long the last verified backup took, its verification included.")
+        duration = registry.gauge("etcd_backup_duration_seconds", help: "Duration of the last verified backup, including verification.")
         made = registry.counter("etcd_backup_verified_total", help: "Backups that this process has made and verified.")
         historyStart = registry.gauge(
             "etcd_backup_history_break_timestamp_seconds",
             help: "When a backup last found that the cluster had lost data or was restored, in seconds since 1970; 0 if none has.")
         for reason in BackupFailure.Reason.allCases { _ = failures(reason) }
-        registry.gauge("etcd_backup_interval_seconds", help: "Time from one backup to the next, as it is set.").set(interval.seconds)
-        registry.sampled("etcd_backup_age_seconds", help: "Time since the newest verified backup was begun; +Inf if there is none.") { [self] in
+        registry.gauge("etcd_backup_interval_seconds", help: "Configured interval between backups.").set(interval.seconds)
+        registry.sampled("etcd_backup_age_seconds", help: "Time since the newest verified backup was started; +Inf if there is none.") { [self] in
             newest.map { Double(max(0, now - $0.seconds)) } ?? .infinity
         }
         registry.sampled("etcd_backup_size_bytes", help: "Size of the newest verified backup.") { [self] in Double(newest?.bytes ?? 0) }
@@ -45,7 +45,7 @@ final class BackupState: Sendable {
     private var newest: Backup? { fields.withLock { $0.newest } }
 
     private func failures(_ reason: BackupFailure.Reason) -> Counter {
-        registry.counter("etcd_backup_failures_total", help: "Attempts that gave no backup.", labels: [("reason", reason.rawValue)])
+        registry.counter("etcd_backup_failures_total", help: "Backup attempts that failed.", labels: [("reason", reason.rawValue)])
     }
 
     /// Of the last backup that this process has made, which then need not be read again.

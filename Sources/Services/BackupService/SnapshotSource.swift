@@ -63,8 +63,8 @@ struct SnapshotSource {
     static func outdated(_ member: Endpoint) -> BackupFailure {
         BackupFailure(
             .cluster,
-            "\(member) has an older history of the cluster, as after a takeover by another site; name the members of the newer one with --endpoints. "
-                + "To back up the older one, give only its members, and another --to")
+            "\(member) has an older history of the cluster, as after a takeover by another site; specify the members of the newer "
+                + "history with --endpoints. To back up the older history, give only its members, and another --to")
     }
 
     /// Downloads a snapshot to a new file at `path`. Returns which cluster it is of, and a revision that the snapshot must have: that of a

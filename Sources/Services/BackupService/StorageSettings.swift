@@ -32,15 +32,16 @@ struct StorageSettings: Sendable {
         CommandFlag("to", nil, .string, "", "where backups are kept: a folder, or s3://bucket/prefix; each cluster should have its own"),
         CommandFlag(
             "s3-endpoint", nil, .string, "",
-            "URL of a storage with the protocol of S3; by default that of AWS_ENDPOINT_URL or the profile, or Amazon's"),
-        CommandFlag("s3-region", nil, .string, "", "region of the bucket; by default that of AWS_REGION or the profile, or us-east-1"),
+            "URL of an S3-compatible service; defaults to AWS_ENDPOINT_URL, the profile's endpoint, or Amazon S3"),
+        CommandFlag("s3-region", nil, .string, "", "region of the bucket; defaults to AWS_REGION, the profile's region, or us-east-1"),
         CommandFlag(
-            "s3-addressing-style", nil, .string, "", "virtual names the bucket in the host, path in the path; auto is virtual only for Amazon"),
-        CommandFlag("s3-cacert", nil, .string, "", "authorities that may sign the certificate of --s3-endpoint; by default AWS_CA_BUNDLE"),
-        CommandFlag("s3-part-mib", nil, .uint, "256", "longer backups are uploaded in parts of so many MiB"),
+            "s3-addressing-style", nil, .string, "",
+            "virtual (bucket in the host name), path (bucket in the URL path), or auto (virtual only for Amazon)"),
+        CommandFlag("s3-cacert", nil, .string, "", "CA file for verifying the certificate of --s3-endpoint; defaults to AWS_CA_BUNDLE"),
+        CommandFlag("s3-part-mib", nil, .uint, "256", "upload larger backups in parts of this many MiB"),
         CommandFlag(
             "work-dir", nil, .string, "",
-            "where snapshots are tried, with room for two of them; by default the folder of --to, or for s3:// that for temporary files"),
+            "directory for trial restores, with space for two snapshots; defaults to the folder of --to, or the temporary directory for s3://"),
     ]
 
     /// Requires flags that have been completed from the environment.
@@ -50,7 +51,7 @@ struct StorageSettings: Sendable {
         let isFolder = !text.contains("://")
         // A folder that has such a name is in use already.
         if isFolder, let first = text.split(separator: "/").first, Files.stamp(String(first)) == nil, !text.hasPrefix("/") {
-            if first == "~" { throw BackupSettings.mistake("to", text, "the shell has not replaced the ~; write $HOME in its place") }
+            if first == "~" { throw BackupSettings.mistake("to", text, "the shell has not expanded the ~; write $HOME instead") }
             if first.lowercased().hasPrefix("s3:") { throw BackupSettings.mistake("to", text, "a bucket is written s3://bucket/prefix") }
         }
         place = isFolder ? .folder(text) : .bucket(try Bucket(text, flags, environment))
@@ -79,7 +80,7 @@ extension StorageSettings.Bucket {
         }
         let partMiB = flags.uint("s3-part-mib")
         guard (5...5120).contains(partMiB) else {
-            throw BackupSettings.mistake("s3-part-mib", flags.text("s3-part-mib"), "must be from 5 to 5120, which are S3's own bounds")
+            throw BackupSettings.mistake("s3-part-mib", flags.text("s3-part-mib"), "must be from 5 to 5120, which are S3's own limits")
         }
         func flag(_ name: String) -> Setting? { flags.text(name).isEmpty ? nil : Setting(flags.text(name), from: "--" + name) }
         self.init(

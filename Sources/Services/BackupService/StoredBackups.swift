@@ -6,33 +6,35 @@ import Service
 /// `etcd-backup fetch`, and what it shares with `list`.
 enum StoredBackups {
     private static let clusterFlag = CommandFlag(
-        "cluster", nil, .string, "", "take a backup of the cluster with this id; needed only if several clusters keep theirs in the same place")
+        "cluster", nil, .string, "", "ID of the cluster whose backup to use; needed only if several clusters keep backups in the same place")
 
-    static let identityFlag = CommandFlag("identity", nil, .string, "", "file with the private key of age, for encrypted backups")
+    static let identityFlag = CommandFlag("identity", nil, .string, "", "age private key file, for encrypted backups")
 
     private static let fetchFlags =
         StorageSettings.flags + [
             CommandFlag(
                 "at", nil, .string, "",
-                "take the newest backup or recorded state by then, in UTC unless it has a zone: 2026-12-21, 2026-12-21T10:00+01:00, \"3h ago\"; "
-                    + "or revision:5123, or a backup's name"),
+                "use the newest backup or recorded state as of this time, in UTC unless it has a zone: 2026-12-21, "
+                    + "2026-12-21T10:00+01:00, \"3h ago\"; or revision:5123, or a backup's name"),
             clusterFlag, identityFlag,
-            CommandFlag("recording", nil, .string, "", "take the state from the recording with this id; needed only if a revision was used twice"),
-            CommandFlag("compact-to", nil, .int, "-1", "compact recorded changes to this revision; 0 keeps their history, -1 follows the cluster"),
+            CommandFlag("recording", nil, .string, "", "use the state from the recording with this ID; needed only if a revision was used twice"),
+            CommandFlag(
+                "compact-to", nil, .int, "-1",
+                "compact recorded changes to this revision; 0 keeps their history, -1 follows the cluster's compactions"),
         ]
 
     static let fetch = Command(
         "fetch", arguments: "<filename>", "Copy a backup to a file, or with - to standard output, for `etcdutl snapshot restore`",
         text: """
-            The copy gets its name, and replaces an earlier file, only when it is complete and was checked. A link is followed; a FIFO or a
-            device is written to.
+            The copy gets its final name, replacing any existing file, only when it is complete and verified. Symbolic links are
+            followed, and a FIFO or device is written to directly. The copy is never compressed or encrypted.
 
-            Without --at it takes the newest backup. A date from before a restore leads to a backup of the earlier cluster.
+            Without --at, the newest backup is fetched. A date from before a restore selects a backup of the earlier cluster.
 
-            Where etcd-backup --continuous has recorded changes, the copy has the state of that very second or revision, and without --at the
-            newest recorded one. A moment inside a gap is refused. The copy is never compressed or encrypted.
+            If etcd-backup --continuous has recorded changes, the copy holds the state at exactly the requested second or revision.
+            Without --at, it holds the newest recorded state. A time that falls in a gap in the recording is rejected.
 
-            What the copy may lack is said on standard error, in lines that begin with "Warning:".
+            If the copy may be missing data, this is reported on standard error, in lines that begin with "Warning:".
             """,
         examples: """
             etcd-backup fetch --to /backup newest.db
@@ -43,7 +45,7 @@ enum StoredBackups {
         flags: fetchFlags
     ) { input in
         guard input.arguments.count == 1 else {
-            return ServiceProgram.refuse(UsageError("name one file for the copy; a date, a revision or a backup is named with --at"))
+            return ServiceProgram.refuse(UsageError("name one file for the copy; a date, a revision or a backup is selected with --at"))
         }
         // Signals have to end the wait for the reader of a FIFO.
         Signals.unblock()
@@ -75,7 +77,7 @@ enum StoredBackups {
     private static func moment(_ flags: CommandFlags, file: String, _ settings: StorageSettings) throws(BackupFailure) -> (String, [String]) {
         func backup(at path: String) -> String? { path.split(separator: "/").last.flatMap { Backup(name: String($0), bytes: 0) }?.name }
         if case .folder(let folder) = settings.place, backup(at: file) != nil, Files.stamp(Files.directory(of: file)) == Files.stamp(folder) {
-            throw BackupFailure(.storage, "\(file) is the place of a backup; name that with --at, and another file for the copy")
+            throw BackupFailure(.storage, "\(file) is the place of a backup; select the backup with --at, and give another file for the copy")
         }
         let text = flags.text("at").trimmed
         guard text.isEmpty else { return (["latest", "newest"].contains(text.lowercased()) ? "" : backup(at: text) ?? text, []) }

@@ -19,12 +19,13 @@ package enum ConfdProgram {
                 "etcd-confd", arguments: "[BACKEND] [-- APPLICATION ARGUMENTS...]",
                 "Renders configuration files from templates and keys in etcd, and reloads their applications.",
                 text: """
-                    It reads the resources in CONFDIR/conf.d and the templates in CONFDIR/templates, as confd does.
-                    BACKEND is etcd, etcdv2, etcdv3, metad, env or file. An application behind `--` is started when all files are written.
-                    Under the name `confd` it follows confd 0.16 where its own rules are stricter.
+                    Reads the resources in CONFDIR/conf.d and the templates in CONFDIR/templates, as confd does. BACKEND is etcd, etcdv2,
+                    etcdv3, metad, env or file. An application given after `--` is started once all files are written. When run under the
+                    name `confd`, the program follows confd 0.16 instead of its own stricter rules.
 
-                    Flags may have one dash or two. Most can be given as a variable (--log-level is CONFD_LOG_LEVEL) or in confd.toml (log_level).
-                    A flag overrides the variable, and the variable overrides the file. As `confd`, the file overrides most variables.
+                    Flags may have one dash or two. Most can be set as an environment variable (--log-level is CONFD_LOG_LEVEL) or in
+                    confd.toml (log_level). A flag overrides the variable, and the variable overrides the file. Under the name `confd`, the
+                    file overrides most variables.
                     """,
                 examples: """
                     etcd-confd --backend etcdv3 --node 10.0.0.1:2379 --watch

@@ -50,8 +50,8 @@ struct BrowserRules {
         let followsLink: Bool = source.origin == nil && head.text(of: "sec-fetch-mode") == "navigate"
         guard source.isForeign, !(isForFile && followsLink), !isOwnPage(head, source, isForFile: isForFile) else { return nil }
         let text: String =
-            "\(RequestSource.name(ofPage: source.origin)) may not use the console at \(source.host). "
-            + "A reverse proxy must pass on the Host header that it gets"
+            "\(RequestSource.name(ofPage: source.origin)) may not use the console at "
+            + "\(source.host). A reverse proxy must forward the original Host header"
         return Failure.answer(GRPCCode.permissionDenied, text)
     }
 

@@ -129,7 +129,7 @@ package final class ConsolePages: HTTPService, TurnHandler {
     private func decode(_ stream: StreamHandle, _ work: @escaping @Sendable () -> PlainAnswer) {
         let done = later(stream)
         guard !Self.decoder.submit({ done(work()) }) else { return }
-        send(stream, Failure.answer(GRPCCode.resourceExhausted, "too many values wait to be decoded: try again"))
+        send(stream, Failure.answer(GRPCCode.resourceExhausted, "too many values are waiting to be decoded: try again"))
     }
 
     private func pass(_ stream: StreamHandle, _ request: HTTPRequest) {

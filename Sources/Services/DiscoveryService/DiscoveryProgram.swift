@@ -18,12 +18,13 @@ package enum DiscoveryProgram {
     static func make() -> CommandTool {
         CommandTool(
             Command(
-                "etcd-discovery", "Helps the members of a new etcd cluster to find each other.",
+                "etcd-discovery", "Helps the members of a new etcd cluster find each other.",
                 text: """
-                    A client makes a token for the cluster, and each member is started with it. The members register here, and begin
-                    when all have come. Both of etcd's protocols are served: that of --discovery, and that of --discovery-token.
+                    Create a token for the cluster, and start each member with it. The members register with this service, and form the
+                    cluster once all of them have registered. Both etcd discovery protocols are supported: --discovery and
+                    --discovery-token.
 
-                    Each flag can be given as a variable: --data-dir is DISCOVERY_DATA_DIR.
+                    Each flag can be set as an environment variable: for example, --data-dir is DISCOVERY_DATA_DIR.
                     """,
                 examples: """
                     etcd-discovery --listen-urls http://0.0.0.0:8087 --data-dir /var/lib/etcd-discovery

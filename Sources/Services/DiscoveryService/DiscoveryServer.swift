@@ -130,7 +130,7 @@ private final class Opening: TimerHandler {
                 missing.removeLast()
                 goOn()
             case .failure(let failure):
-                logger.warn("the store does not take a token; trying again", ["token": .string(name), "error": .string(failure.status.message)])
+                logger.warn("the store did not accept a token; trying again", ["token": .string(name), "error": .string(failure.status.message)])
                 _ = loop.schedule(loop.now + .seconds(1), self)
             }
         }

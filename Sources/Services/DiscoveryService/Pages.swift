@@ -22,7 +22,7 @@ enum Pages {
         let state =
             founders.isComplete
             ? "All \(founders.size) members have registered. A further member is added with <code>etcdctl member add</code>."
-            : "\(founders.members.count) of \(founders.size) members have registered. This page looks again by itself."
+            : "\(founders.members.count) of \(founders.size) members have registered. This page refreshes automatically."
         let next = """
             <h2>Start the next member</h2>
             <pre>etcd --name <var>NAME</var> \\

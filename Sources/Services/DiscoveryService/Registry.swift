@@ -75,7 +75,7 @@ final class Registry {
             $0.countOnly = true
         }
         ask(.range, everything, done) { [self] (found: Etcdserverpb.RangeResponse) in
-            guard found.count < keysMax else { return done(.failure(.full("there are too many tokens; try again when some have ended"))) }
+            guard found.count < keysMax else { return done(.failure(.full("there are too many tokens; try again when some have expired"))) }
             let grant = Etcdserverpb.LeaseGrantRequest.with { $0.ttl = max(1, lifetime.nanoseconds / 1_000_000_000) }
             ask(.leaseGrant, grant, done) { [self] (lease: Etcdserverpb.LeaseGrantResponse) in
                 let token = Entropy.bytes(16).map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()

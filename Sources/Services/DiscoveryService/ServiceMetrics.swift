@@ -9,8 +9,9 @@ struct ServiceMetrics {
 
     init() {
         tokens = registry.counter("etcd_discovery_tokens_created_total", help: "Tokens that were made.")
-        registrations = registry.counter("etcd_discovery_registrations_total", help: "Members that have registered, again or for the first time.")
-        refusals = registry.counter("etcd_discovery_tokens_refused_total", help: "Tokens that were refused because an address had made too many.")
+        registrations = registry.counter("etcd_discovery_registrations_total", help: "Member registrations, including repeated registrations.")
+        refusals = registry.counter(
+            "etcd_discovery_tokens_refused_total", help: "Token requests rejected because the client address had created too many tokens.")
         ProcessMetrics.register(in: registry)
     }
 }

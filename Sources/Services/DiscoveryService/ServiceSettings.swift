@@ -21,20 +21,20 @@ struct ServiceSettings: Sendable {
     static let flags: [CommandFlag] = [
         CommandFlag("listen-urls", nil, .strings, "http://localhost:8087", "where to serve members and browsers"),
         CommandFlag(
-            "advertise-url", nil, .string, "", "what new tokens begin with; by default the address by which a client has reached the service"),
-        CommandFlag("data-dir", nil, .string, "discovery.etcd", "where the service keeps its tokens, unless --endpoints says otherwise"),
-        CommandFlag("endpoints", nil, .strings, "", "members of an etcd cluster that is to keep the tokens"),
+            "advertise-url", nil, .string, "", "base URL of new tokens; defaults to the address that the client used to reach the service"),
+        CommandFlag("data-dir", nil, .string, "discovery.etcd", "where the service keeps its tokens, unless --endpoints is set"),
+        CommandFlag("endpoints", nil, .strings, "", "members of an etcd cluster in which to store the tokens"),
         CommandFlag("token-ttl", nil, .duration, "168h", "how long a token lives after its last use"),
         CommandFlag(
-            "tokens", nil, .strings, "", "tokens that exist from the start and do not end, each as NAME=SIZE, for clusters that start by script"),
-        CommandFlag("tokens-per-hour", nil, .uint, "60", "how many tokens each address may make in an hour"),
-        CommandFlag("max-keys", nil, .uint, "1000000", "no more tokens are made while there are so many tokens and registrations"),
+            "tokens", nil, .strings, "", "predefined tokens that never expire, each as NAME=SIZE, for clusters started by scripts"),
+        CommandFlag("tokens-per-hour", nil, .uint, "60", "maximum number of tokens that each address may create per hour"),
+        CommandFlag("max-keys", nil, .uint, "1000000", "limit on tokens plus registrations; at the limit, no new tokens are created"),
         CommandFlag("cert-file", nil, .string, "", "certificate of the service, for https"),
         CommandFlag("key-file", nil, .string, "", "private key of --cert-file"),
-        CommandFlag("cacert", nil, .string, "", "authorities that may sign the certificates of --endpoints"),
-        CommandFlag("cert", nil, .string, "", "certificate of this service as a client of --endpoints"),
+        CommandFlag("cacert", nil, .string, "", "CA file for verifying the certificates of --endpoints"),
+        CommandFlag("cert", nil, .string, "", "client certificate for connecting to --endpoints"),
         CommandFlag("key", nil, .string, "", "private key of --cert"),
-        CommandFlag("user", nil, .string, "", "sign in at --endpoints as this user"),
+        CommandFlag("user", nil, .string, "", "log in to --endpoints as this user"),
         CommandFlag("password", nil, .string, "", "password of --user"),
         CommandFlag("log-level", nil, .string, "info", "debug, info, warn or error"),
     ]
@@ -87,7 +87,7 @@ struct ServiceSettings: Sendable {
         logLevel = known
         cluster = Self.cluster(flags)
         if cluster != nil, flags.isSet("data-dir") {
-            throw UsageError("--endpoints and --data-dir exclude each other: one place keeps the tokens", status: 2)
+            throw UsageError("--endpoints and --data-dir cannot be used together: the tokens are stored in one place", status: 2)
         }
     }
 

@@ -87,7 +87,7 @@ final class TokenRequests: HTTPService, TimerHandler {
         do throws(V2Error) { text = try Parameters(request).text("size") ?? "3" } catch { return respond(stream, error.answer) }
         guard let size = Int(text), Registry.sizes.contains(size) else {
             let sizes = "\(Registry.sizes.lowerBound) to \(Registry.sizes.upperBound)"
-            return respond(stream, .text(400, "size is \"\(text)\": a cluster can begin with \(sizes) members, best with 3 or 5\n"))
+            return respond(stream, .text(400, "size is \"\(text)\": a cluster can start with \(sizes) members; 3 or 5 is recommended\n"))
         }
         guard let origin = origin(request) else {
             return respond(stream, .text(400, "the request's Host \"\(request.host)\" is no address\n"))
@@ -95,7 +95,7 @@ final class TokenRequests: HTTPService, TimerHandler {
         let address = server.clientAddress(stream).string
         guard limit.tokens.admit(address, now: server.loop.now) else {
             metrics.refusals.add()
-            return respond(stream, .text(429, "this address has made its tokens for this hour; use one that you have, or wait\n"))
+            return respond(stream, .text(429, "this address has reached its token limit for this hour; use an existing token, or wait\n"))
         }
         registry.create(size: size) { [self] outcome in
             switch outcome {

@@ -22,8 +22,9 @@ struct MetadMetrics {
     init() {
         ProcessMetrics.register(in: registry)
         waiting = registry.gauge("etcd_metad_waiting_polls", help: "Long polls that wait for a change.")
-        woken = registry.counter("etcd_metad_woken_polls_total", help: "Long polls that a change has ended.")
-        loads = registry.counter("etcd_metad_loads_total", help: "Times that all keys were read: at the start, and after compactions and restores.")
+        woken = registry.counter("etcd_metad_woken_polls_total", help: "Long polls that returned because of a change.")
+        loads = registry.counter(
+            "etcd_metad_loads_total", help: "Number of times all keys were read: at startup, and after compactions and restores.")
         failures = registry.counter("etcd_metad_cluster_failures_total", help: "Attempts to read or watch the cluster that have failed.")
         loaded = registry.gauge("etcd_metad_loaded", help: "1 when there is metadata to serve, 0 before the first load.")
         version = registry.gauge("etcd_metad_version", help: "The revision of the metadata that is served.")
@@ -31,7 +32,7 @@ struct MetadMetrics {
     }
 
     func answers(api: String) -> Answers {
-        let help = "Requests that were answered, by API and class of status."
+        let help = "Requests answered, by API and status class."
         return Answers(
             byClass: (2...5).map { registry.counter("etcd_metad_requests_total", help: help, labels: [("api", api), ("code", "\($0)xx")]) })
     }

@@ -17,7 +17,7 @@ struct MetadOptions {
         guard !path.isEmpty else { return }
         let root = try Self.read(path)
         guard !root.isNull else {
-            warnings.append("\(path) has no settings; only flags and defaults count")
+            warnings.append("\(path) has no settings; only flags and defaults apply")
             return
         }
         guard case .mapping(let pairs) = root.content else { throw UsageError("\(path): lines such as `backend: etcd` are expected", status: 2) }

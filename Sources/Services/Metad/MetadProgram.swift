@@ -16,12 +16,12 @@ package enum MetadProgram {
     private static func make() -> CommandTool {
         CommandTool(
             Command(
-                "etcd-metad", "Serves metadata from etcd over HTTP, to each client by its address.",
+                "etcd-metad", "Serves metadata from etcd over HTTP, and identifies each client by its address.",
                 text: """
-                    A client reads /self, or any path that its rules allow, as text, JSON or YAML, and can wait for a change. Data,
-                    mappings and rules are written through the manage API, or straight to etcd.
+                    A client reads /self, or any path that its rules allow, as text, JSON or YAML, and can wait for a change. Data, mappings
+                    and rules are written through the manage API, or directly to etcd.
 
-                    Flags may have one dash, as those of metad. Each is also a key of the file --config; flags take precedence.
+                    Flags may have one dash, as in metad. Each flag is also a key of the --config file; flags take precedence.
                     """,
                 examples: """
                     etcd-metad --backend etcd --nodes http://10.0.0.1:2379 --listen :8080

@@ -20,19 +20,20 @@ struct MetadSettings {
     static let flags: [CommandFlag] = [
         CommandFlag("backend", nil, .string, "local", "where the metadata is kept: etcd (or etcdv3), or local for this process's memory"),
         CommandFlag("nodes", nil, .strings, "http://127.0.0.1:2379", "members of the etcd cluster; may be repeated"),
-        CommandFlag("prefix", nil, .string, "", "the data are the keys below this path"),
+        CommandFlag("prefix", nil, .string, "", "key prefix under which the metadata is stored"),
         CommandFlag("group", nil, .string, "default", "instances of one group share their mappings and rules"),
         CommandFlag("listen", nil, .string, ":80", "where clients read their metadata"),
         CommandFlag("listen_manage", nil, .string, "127.0.0.1:9611", "where the manage API, health and metrics are served; it has no login"),
-        CommandFlag("xff", nil, .bool, "false", "believe X-Forwarded-For from --trusted_proxies, or without those from 127.0.0.1 and ::1"),
-        CommandFlag("trusted_proxies", nil, .strings, "", "addresses and networks of the proxies whose X-Forwarded-For counts; implies --xff"),
-        CommandFlag("wait_timeout", nil, .duration, "5m", "a long poll gets the unchanged value after this time"),
-        CommandFlag("stale_after", nil, .duration, "10s", "health reports metadata as stale that the cluster has not confirmed for this time"),
-        CommandFlag("basic_auth", nil, .bool, "false", "sign in at the cluster with --username and --password"),
+        CommandFlag("xff", nil, .bool, "false", "trust X-Forwarded-For from --trusted_proxies or, if that is unset, from 127.0.0.1 and ::1"),
+        CommandFlag("trusted_proxies", nil, .strings, "", "addresses and networks of the proxies whose X-Forwarded-For is trusted; implies --xff"),
+        CommandFlag("wait_timeout", nil, .duration, "5m", "time after which a long poll returns the unchanged value"),
+        CommandFlag(
+            "stale_after", nil, .duration, "10s", "the health check reports stale metadata if the cluster has not confirmed it for this long"),
+        CommandFlag("basic_auth", nil, .bool, "false", "log in to the cluster with --username and --password"),
         CommandFlag("username", nil, .string, "", "user for --basic_auth"),
         CommandFlag("password", nil, .string, "", "password for --basic_auth; other local users can see a flag, so prefer the file"),
-        CommandFlag("client_ca_keys", nil, .string, "", "authorities that may sign the certificates of --nodes"),
-        CommandFlag("client_cert", nil, .string, "", "certificate of this service as a client of --nodes"),
+        CommandFlag("client_ca_keys", nil, .string, "", "CA file for verifying the certificates of --nodes"),
+        CommandFlag("client_cert", nil, .string, "", "client certificate for connecting to --nodes"),
         CommandFlag("client_key", nil, .string, "", "private key of --client_cert"),
         CommandFlag("log_level", nil, .string, "info", "debug (logs every request), info, warning or error"),
         CommandFlag("pid_file", nil, .string, "", "file to write the process id to"),
@@ -46,13 +47,15 @@ struct MetadSettings {
         warnings = source.warnings
         listen = try Self.address(source, "listen")
         listenManage = try Self.address(source, "listen_manage")
-        guard !listen.isUnix else { throw source.mistake("listen", "clients are known by their IP address, so give HOST:PORT") }
+        guard !listen.isUnix else { throw source.mistake("listen", "clients are identified by their IP address, so give HOST:PORT") }
         let (prefix, group) = (MetadataPath(source.flags.text("prefix").utf8), MetadataPath(source.flags.text("group").utf8))
-        guard !prefix.isAtOrBelow(MetadataKeys.reserved) else { throw source.mistake("prefix", "the mappings and rules are there; choose another") }
+        guard !prefix.isAtOrBelow(MetadataKeys.reserved) else {
+            throw source.mistake("prefix", "the mappings and rules are stored under that prefix; choose another")
+        }
         keys = MetadataKeys(prefix: prefix, group: group.names.isEmpty ? MetadataPath("default".utf8) : group)
         (waitTimeout, staleAfter) = (source.flags.duration("wait_timeout"), source.flags.duration("stale_after"))
         guard waitTimeout > .zero else { throw source.mistake("wait_timeout", "give a time above zero, such as 5m") }
-        guard staleAfter >= .seconds(2) else { throw source.mistake("stale_after", "the cluster is asked once a second, so give at least 2s") }
+        guard staleAfter >= .seconds(2) else { throw source.mistake("stale_after", "the cluster is polled once a second, so give at least 2s") }
         let level = source.flags.text("log_level").lowercased()
         guard let known = LogLevel(name: ["warning": "warn", "": "info"][level] ?? level) else {
             throw source.mistake("log_level", "use debug, info, warning or error")
@@ -60,7 +63,7 @@ struct MetadSettings {
         (logLevel, pidFile) = (known, source.flags.text("pid_file"))
         try readProxies(source)
         try readBackend(source)
-        if source.flags.bool("pprof") { warnings.append("--pprof has no effect: this is no Go program") }
+        if source.flags.bool("pprof") { warnings.append("--pprof has no effect: this is not a Go program") }
     }
 
     /// As Go's `net.Listen` takes it, or `unix://PATH`.
@@ -80,7 +83,9 @@ struct MetadSettings {
         }
         if networks.isEmpty, source.flags.bool("xff") {
             networks = ["127.0.0.1", "::1"]
-            warnings.append("xff is set without trusted_proxies: X-Forwarded-For counts only from 127.0.0.1 and ::1; list the other proxies there")
+            warnings.append(
+                "xff is set without trusted_proxies: X-Forwarded-For is trusted only from "
+                    + "127.0.0.1 and ::1; list the other proxies in trusted_proxies")
         }
         for text in networks {
             guard let network = TrustedProxies.Network(text) else {

@@ -8,7 +8,7 @@ extension ProxyProgram {
     /// `etcd grpc-proxy start` and `etcd gateway start`.
     package static let commandsOfEtcd = [
         Command("grpc-proxy", "Serve clients of a cluster at one address", subcommands: [grpc(named: "start")]),
-        Command("gateway", "Pass on connections to the members of a cluster", subcommands: [gateway(named: "start")]),
+        Command("gateway", "Forward connections to the members of a cluster", subcommands: [gateway(named: "start")]),
     ]
 
     /// `etcd --proxy`. Returns the exit status.

@@ -16,8 +16,8 @@ package enum ProxyProgram {
         Command(
             "etcd-proxy", "One address for all clients of an etcd cluster.",
             text: """
-                The proxy follows the cluster's members, and leaves out learners and those that are down or have no leader. Clients
-                sign in as themselves: their names and tokens reach the members.
+                The proxy tracks the cluster's membership. It skips learners, and members that are down or have no leader. Clients
+                authenticate as themselves: their user names and tokens are forwarded to the members.
                 """,
             examples: """
                 etcd-proxy grpc --listen-addr 0.0.0.0:2379 --endpoints https://10.0.0.1:2379,https://10.0.0.2:2379 --cacert ca.crt
@@ -30,17 +30,18 @@ package enum ProxyProgram {
     /// Also the command `etcd grpc-proxy start`.
     static func grpc(named name: String) -> Command {
         Command(
-            name, "Serve gRPC, JSON and plain requests, and save the members work that clients have in common", flags: ProxyFlags.grpc
+            name, "Serve gRPC, JSON and plain HTTP requests, and combine clients' shared work to reduce the load on the members",
+            flags: ProxyFlags.grpc
         ) { input in serve(.grpc, input.flags) }
     }
 
     private static let http = Command(
-        "http", "Pass on each request to a member, as the proxy of the v2 API did", flags: ProxyFlags.http
+        "http", "Forward each request to a member, as the proxy of the v2 API did", flags: ProxyFlags.http
     ) { input in serve(.http, input.flags) }
 
     /// Also the command `etcd gateway start`.
     static func gateway(named name: String) -> Command {
-        Command(name, "Pass on connections without looking into them", flags: ProxyFlags.gateway) { input in
+        Command(name, "Forward connections without inspecting them", flags: ProxyFlags.gateway) { input in
             let settings: TunnelSettings
             do throws(UsageError) { settings = try TunnelSettings(ProxyFlags.completed(input.flags, ProcessEnvironment.all, isGateway: true)) } catch
             {

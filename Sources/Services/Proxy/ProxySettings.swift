@@ -71,7 +71,7 @@ struct ProxySettings: Sendable {
             relay = try RelaySettings(flags)
             gateway.logsInByCertificate = flags.bool("json-cert-auth")
             guard !gateway.logsInByCertificate || relay.clientTokens != nil else {
-                throw UsageError("--json-cert-auth needs --auth-token: without it the proxy cannot sign in the user whom a certificate names")
+                throw UsageError("--json-cert-auth needs --auth-token: without it the proxy cannot authenticate users by certificate")
             }
         case .http:
             relay.isReadOnly = flags.bool("readonly")
@@ -134,7 +134,7 @@ struct ProxySettings: Sendable {
         }
         if !flags.text("client-crl-file").isEmpty { security.revocationsFile = flags.text("client-crl-file") }
         guard security.revocationsFile == nil || security.authoritiesFile != nil else {
-            throw UsageError("--client-crl-file needs --trusted-ca-file: without it clients are asked for no certificate")
+            throw UsageError("--client-crl-file needs --trusted-ca-file: without it clients are not asked for a certificate")
         }
         // `isAutomatic` stays false. It would turn off the check of clients' certificates, which does not depend on who made the proxy's own.
         security.cipherSuites = flags.list("listen-cipher-suites")

@@ -80,8 +80,8 @@ package struct ClusterAnswers {
     package var cureForSplit: String {
         guard isSplitBetweenSites else { return Self.cureForForcedSplit }
         return
-            "Keep clients away from the old site, and mend the link between the sites, which shuts it out. "
-            + "See docs/operate/sites.md, \"The old site is shut out\"."
+            "Keep clients away from the old site, and repair the link between the sites, which fences the "
+            + "old site. See docs/operate/sites.md, \"The old site is shut out\"."
     }
 
     private static let cureForForcedSplit: String =

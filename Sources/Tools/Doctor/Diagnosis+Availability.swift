@@ -13,7 +13,7 @@ extension Diagnosis {
         guard answering.isEmpty || !answering.allSatisfy({ has(.fenced, for: $0.id) }) else { return }
         let silent = facts.members.filter { member in !answering.contains { $0.id == member.id } && !isShutOut(member) }
         if let failure = facts.listFailure {
-            omit(.availability, for: nil, "without the member list, members are known by their ids, and all count as voters: " + failure)
+            omit(.availability, for: nil, "without the member list, members are shown by ID, and all are treated as voters: " + failure)
         }
         checkForcedCluster()
         guard hasQuorum else { return reportNoQuorum(silent) }
@@ -33,7 +33,7 @@ extension Diagnosis {
     private mutating func checkForcedCluster() {
         if let finding = splitBrainFinding() { return suspect(finding) }
         guard voters.count == 1, let only = voters.first, only.metrics?[.forcedNewCluster] == 1 else { return }
-        let evidence = "it was started with --force-new-cluster and the cluster has 1 voter, whose failure stops it"
+        let evidence = "it was started with --force-new-cluster and the cluster has 1 voter, whose failure stops the cluster"
         let cure =
             "Make sure that the former members stay stopped, and remove that setting. Then add members with empty data directories. "
             + "See docs/recover/recovery.md, \"Force a new cluster\"."
@@ -65,11 +65,11 @@ extension Diagnosis {
         let cure =
             missing.isEmpty
             ? "The voters run but do not agree. Check the peer ports between them, their peer certificates, and whether their disks answer."
-            : "Start the missing members with their data; if they run, check their peer ports and certificates. No acknowledged write is lost "
-                + "that way. "
+            : "Start the missing members with their data; if they are running, check their peer "
+                + "ports and certificates. No acknowledged write is lost that way. "
                 + (sites.standbys.isEmpty
                     ? "Force a new cluster only if a majority can never come back."
-                    : "If their site is lost, take over at the standby (docs/operate/sites.md).")
+                    : "If their site is lost, force a failover to the standby (docs/operate/sites.md).")
         let evidence = effect + missing.map { "; \($0.label): \(silence(of: $0))" }.joined()
         let commands = missing.flatMap(self.commands(toStart:)) + ["etcdctl cluster status"]
         findings.append(
@@ -81,7 +81,7 @@ extension Diagnosis {
         if !down.isEmpty { return suspect(absence(.noTolerance, .critical, down, count + "; ")) }
         let lost = failed.filter { id in voters.contains { $0.id == id } }
         guard let cause = findings.firstIndex(where: { !lost.isDisjoint(with: $0.members) }) else {
-            let cure = "Add a third voter: two tolerate no more failures than one. See docs/start/cluster.md, \"Add a member\"."
+            let cure = "Add a third voter: two voters tolerate no more failures than one. See docs/start/cluster.md, \"Add a member\"."
             return findings.append(Finding(.noTolerance, .warning, [], count, cure: cure))
         }
         findings[cause].severity = .critical
@@ -93,7 +93,7 @@ extension Diagnosis {
     /// Whether the member is down, as opposed to out of the caller's reach or shut out by a certificate.
     private mutating func judgeSilent(_ member: Member) -> Bool {
         let isHeard = isHeardByPeers(member)
-        let reason = isHeard == true ? "its peers hear it, but it is out of reach from here: " + silence(of: member) : silence(of: member)
+        let reason = isHeard == true ? "its peers hear it, but it is unreachable from here: " + silence(of: member) : silence(of: member)
         omitAll(for: member, reason)
         guard let isHeard else {
             omit(.availability, for: member.id, reason)
@@ -135,17 +135,17 @@ extension Diagnosis {
     }
 
     private func absence(_ name: Finding.Name, _ severity: Finding.Severity, _ members: [Member], _ lead: String) -> Finding {
-        let evidence = members.map { "\($0.label) is down, and its peers have not heard it (\(silence(of: $0)))" }.joined(separator: "; ")
+        let evidence = members.map { "\($0.label) is down, and its peers have not heard from it (\(silence(of: $0)))" }.joined(separator: "; ")
         guard !members.allSatisfy(Self.hasNotStarted) else {
             let urls: String = members.flatMap(\.listed.peerURLs).joined(separator: ", ")
-            let cure: String = "Start it at \(urls). If that address is wrong, correct it with member update, or take the addition back."
+            let cure: String = "Start it at \(urls). If that address is wrong, correct it with member update, or remove the member."
             return Finding(
                 name, severity, members.map(\.id), lead + evidence, cure: cure, commands: members.map { "etcdctl member remove \(GoText.hex($0.id))" }
             )
         }
         let cure =
-            "Start it with its data; if it runs, check whether it is frozen or cut off. If it cannot come back, remove it and add a new member "
-            + "(docs/recover/recovery.md, \"Replace a member\"). \(Advice.keepData)."
+            "Start it with its data; if it is running, check whether it is frozen or cut off. If it cannot come back, remove it "
+            + "and add a new member (docs/recover/recovery.md, \"Replace a member\"). \(Advice.keepData)."
         return Finding(
             name, severity, members.map(\.id), lead + evidence, cure: cure, commands: members.flatMap(commands(toStart:)))
     }
@@ -179,7 +179,7 @@ extension Diagnosis {
 
     private func cure(forBehind member: Member) -> String {
         if member.metrics?.labels(.status, "status") == ["fenced"] {
-            return "It is fenced, because another history of the cluster goes on. See docs/recover/histories.md, \"A member is fenced\"."
+            return "It is fenced, because another history of the cluster has taken precedence. See docs/recover/histories.md, \"A member is fenced\"."
         }
         if member.metrics?[.databaseLost] == 1 {
             return "It has lost its database and waits for the leader's. Check its disk. "
@@ -195,7 +195,7 @@ extension Diagnosis {
             return "It has other data than its peers; its log says how. See docs/recover/recovery.md, \"Members were restored differently\"."
         }
         let urls = member.listed.peerURLs.joined(separator: ", ")
-        return "Check the way between its peers and \(urls) in both directions, its peer certificate, and whether its disk or processor is "
-            + "saturated. It catches up by itself once the cause is gone; its log names what fails."
+        return "Check the network between its peers and \(urls) in both directions, its peer certificate, and whether its disk or "
+            + "processor is saturated. It catches up by itself once the cause is gone; its log reports what is failing."
     }
 }

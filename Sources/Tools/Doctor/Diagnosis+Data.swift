@@ -22,9 +22,9 @@ extension Diagnosis {
             findings.append(Finding(.hashesDiffer, .critical, wrong, evidence + alarm, cure: cure(right != nil), commands: ["etcdctl alarm disarm"]))
         } else if hasAlarm("CORRUPT") {
             let cure =
-                "The members' logs say whose hash differed. Replace that member unless that has been done, then clear the alarm. "
-                + "See docs/recover/recovery.md, \"Members hold different data\"."
-            let evidence = "the alarm CORRUPT is raised, so that writes are refused; no difference between the members was found now"
+                "The members' logs show whose hash differed. Replace that member unless that has been done, then "
+                + "clear the alarm. See docs/recover/recovery.md, \"Members hold different data\"."
+            let evidence = "the alarm CORRUPT is raised, so writes are refused; no difference between the members was found now"
             findings.append(Finding(.corruptAlarm, .critical, [], evidence, cure: cure, commands: ["etcdctl alarm list", "etcdctl alarm disarm"]))
         }
     }
@@ -34,7 +34,7 @@ extension Diagnosis {
         guard facts.members.count > 1 else { return nil }
         let compared = facts.comparableHashes
         for member in answering where compared[member.id] == nil {
-            let reason = member.hash == nil ? member.failures[.hash] ?? "no answer" : "no other member gave a hash of the same revisions"
+            let reason = member.hash == nil ? member.failures[.hash] ?? "no answer" : "no other member returned a hash of the same revisions"
             omit(.hashes, for: member.id, reason)
         }
         let groups = Dictionary(grouping: compared.keys.ordered()) { compared[$0]?.value ?? 0 }.ordered { $0.key < $1.key }
@@ -125,7 +125,7 @@ extension Diagnosis {
     private static let oldVersionsMax: Int64 = 50_000
     private static let defragmentation = "etcdctl defrag --cluster --command-timeout=10m"
     private static let compactRegularly =
-        "Compact, which gives up the old versions, and set --auto-compaction-retention=1h on all members."
+        "Compact, which discards the old versions, and set --auto-compaction-retention=1h on all members."
 
     private static func name(ofKey key: [UInt8]) -> String { String(GoText.quote(key).dropFirst().dropLast()) }
 
@@ -142,7 +142,7 @@ extension Diagnosis {
     private mutating func checkDiskSpace() {
         let full: [Member] = lowOnDisk
         guard !full.isEmpty, !hasAlarm("NOSPACE") else { return }
-        let evidence = "the disk of \(labels(full.map(\.id))) is nearly full; a member ends when its disk is full"
+        let evidence = "the disk of \(labels(full.map(\.id))) is nearly full; a member exits when its disk is full"
         findings.append(
             Finding(.lowSpace, .critical, full.map(\.id), evidence, cure: "Free space on that disk. See docs/recover/recovery.md, \"No space\"."))
     }
@@ -152,21 +152,21 @@ extension Diagnosis {
         _ = scraped(for: .compaction)
         checkDiskSpace()
         let spaces = spaces
-        for space in spaces where space.quota == nil { omit(.space, for: space.member, "it tells its quota neither in its status nor in metrics") }
+        for space in spaces where space.quota == nil { omit(.space, for: space.member, "it does not report its quota in its status or its metrics") }
         guard let fullest = spaces.max(by: { ($0.share, $0.counted) < ($1.share, $1.counted) }) else { return }
         let full = spaces.filter { $0.share >= Self.lowSpaceShare }.map(\.member)
         let fragmented = spaces.filter { $0.size > Self.largeBytes && $0.inUse < $0.size / 2 }
         if hasAlarm("NOSPACE"), !lowOnDisk.isEmpty, full.isEmpty {
             let members: [UInt64] = lowOnDisk.map(\.id)
-            let evidence: String = "the alarm NOSPACE is raised, so that writes are refused; the disk of \(labels(members)) is nearly full"
-            let cure: String = "Free space on that disk. The alarm then ends by itself. See docs/recover/recovery.md, \"No space\"."
+            let evidence: String = "the alarm NOSPACE is raised, so writes are refused; the disk of \(labels(members)) is nearly full"
+            let cure: String = "Free space on that disk. The alarm is then cleared automatically. See docs/recover/recovery.md, \"No space\"."
             findings.append(Finding(.noSpace, .critical, members, evidence, cure: cure))
         } else if hasAlarm("NOSPACE"), fullest.quota != nil, fullest.share < 0.5, answering.allSatisfy({ $0.metrics?.isOurs == true }) {
             let evidence: String = "the alarm NOSPACE is raised, so that writes are refused, although there is room; " + fullest.text
             let cure: String = "An operator has raised it, or --auto-disarm-nospace is off. Disarm it unless it is still wanted."
             findings.append(Finding(.noSpace, .critical, [], evidence, cure: cure, commands: ["etcdctl alarm disarm"]))
         } else if hasAlarm("NOSPACE") {
-            let evidence = "the alarm NOSPACE is raised, so that writes are refused; " + fullest.text
+            let evidence = "the alarm NOSPACE is raised, so writes are refused; " + fullest.text
             let commands = fullest.compaction + [Self.defragmentation, "etcdctl alarm disarm"]
             findings.append(Finding(.noSpace, .critical, full, evidence, cure: cure(for: fullest), commands: commands))
         } else if !full.isEmpty {
@@ -178,7 +178,7 @@ extension Diagnosis {
             findings.append(Finding(.noCompaction, .warning, [], last + space.text, cure: Self.compactRegularly, commands: space.compaction))
         } else if let space = fragmented.first {
             let evidence = "only \(space.words(space.inUse)) of a file of \(space.words(space.size)) hold data"
-            let cure = "Defragment to give the space back. A member of the official etcd serves nothing meanwhile."
+            let cure = "Defragment to release the space. An upstream member serves nothing meanwhile."
             findings.append(Finding(.fragmented, .warning, fragmented.map(\.member), evidence, cure: cure, commands: [Self.defragmentation]))
         }
     }
@@ -196,9 +196,9 @@ extension Diagnosis {
             ? "The quota is not reached: check the free space of the members' disks, and whether an operator has raised the alarm. " : ""
         let cure: String =
             space.isMostlyHistory
-            ? "Old revisions take the space. To keep them, raise --quota-backend-bytes on all members. Otherwise compact, which gives up the old "
-                + "versions, and set --auto-compaction-retention=1h on all members. Members of the official etcd then need a defragmentation."
-            : "Present keys take the space. Raise --quota-backend-bytes on all members. Otherwise delete keys that are not needed"
+            ? "Old revisions take the space. To keep them, raise --quota-backend-bytes on all members. Otherwise compact, which discards the "
+                + "old versions, and set --auto-compaction-retention=1h on all members. Upstream members then need a defragmentation."
+            : "Current keys take up the space. Raise --quota-backend-bytes on all members. Otherwise delete keys that are not needed"
                 + (facts.isForConsole ? "" : " (`etcdctl du` shows the largest prefixes)") + ", then compact and defragment."
         return disk + cure + " See docs/recover/recovery.md, \"No space\"."
     }
@@ -210,7 +210,8 @@ extension Diagnosis {
             .ordered { ($0.value.count, $0.key) > ($1.value.count, $1.key) }
         guard groups.count > 1 else { return }
         let evidence = "the members run different versions: " + groups.map { "\($0.key) on \(labels($0.value))" }.joined(separator: "; ")
-        let cure = "Finish the upgrade, one member at a time, and ask `etcdctl member can-stop` before each. See docs/operate/upgrades.md."
+        let cure =
+            "Finish the upgrade, one member at a time, and run `etcdctl member can-stop` before stopping each member. See docs/operate/upgrades.md."
         findings.append(Finding(.mixedVersions, .warning, groups.dropFirst().flatMap(\.value), evidence, cure: cure))
     }
 

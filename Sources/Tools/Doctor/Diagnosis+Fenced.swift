@@ -8,7 +8,7 @@ extension Diagnosis {
     mutating func checkFenced() {
         let keepOther: String =
             hasQuorum
-            ? "To keep the history that serves, save this member's data directory, and replace the member. "
+            ? "To keep the history that is serving clients, save this member's data directory, and replace the member. "
             : "No examined member serves. If the other history is running, add one of its members to the endpoints, and replace this member there. "
         let cure: String =
             keepOther + "To use this member's data instead, stop the other history for good, and restart the fenced members. If the log asks for it, "
@@ -16,7 +16,8 @@ extension Diagnosis {
         for member in facts.fenced {
             let name: String = member.state?.listed.first { $0.id == member.id }?.name ?? GoText.hex(member.id)
             let evidence: String =
-                "\(name) at \(member.endpoint) serves nothing, because another history of the cluster goes on; \(Self.unapplied(member))\(Self.loss(member))"
+                "\(name) at \(member.endpoint) serves nothing, because another history of the cluster has "
+                + "taken precedence; \(Self.unapplied(member))\(Self.loss(member))"
             let listed: [UInt64] = facts.members.map(\.id).filter { $0 == member.id }
             findings.append(Finding(.fenced, hasQuorum ? .warning : .critical, listed, evidence, cure: cure))
         }
@@ -29,9 +30,9 @@ extension Diagnosis {
     }
 
     private static func loss(_ member: DoctorFacts.Fenced) -> String {
-        guard let state = member.state else { return "it does not tell what it has, which needs the role root" }
-        guard state.revision > max(1, state.sharedRevision) else { return "it has applied no change of a key that the other history lacks" }
-        guard state.sharedRevision > 0 else { return "it has revision \(state.revision), and it is not known where the two histories part" }
+        guard let state = member.state else { return "it does not report what data it has, because that requires the role root" }
+        guard state.revision > max(1, state.sharedRevision) else { return "it has applied no key changes that are missing from the other history" }
+        guard state.sharedRevision > 0 else { return "it has revision \(state.revision), and it is not known where the two histories diverge" }
         let revisions: String = "only its history has the changes after revision \(state.sharedRevision), up to \(state.revision)"
         guard !member.keys.isEmpty else { return revisions }
         let named: [String] = member.keys.prefix(keysNamedMax).map { GoText.quote(Array($0.prefix(200))) }

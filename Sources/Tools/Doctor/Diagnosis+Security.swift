@@ -23,7 +23,7 @@ extension Diagnosis {
             let owner = certificate.subject.isEmpty ? "a certificate" : "the certificate of \"\(certificate.subject)\""
             let when = left > 0 ? "expires in \(Self.time(left))" : "expired \(Self.time(-left)) ago"
             let evidence = "\(owner) \(when): \(uses.map(\.place).joined(separator: ", "))"
-            let cure = "Put a new certificate in its place; members read it without a restart. See docs/operate/security.md, \"Renew certificates\"."
+            let cure = "Replace the certificate; members reload it without a restart. See docs/operate/security.md, \"Renew certificates\"."
             let members = Set(uses.compactMap(\.member)).ordered()
             findings.append(
                 Finding(left > 0 ? .certificateExpiring : .certificateExpired, left > 0 ? .warning : .critical, members, evidence, cure: cure))
@@ -82,15 +82,15 @@ extension Diagnosis {
             for (member, offset) in clocks where offset.distance(to: right.offset) > Self.clockSecondsMax && !has(.clockSkew, for: member.id) {
                 let difference = offset.middle - right.offset.middle
                 let evidence =
-                    "its clock is \(Self.time(difference.magnitude)) \(difference > 0 ? "ahead of" : "behind") that of \(right.member.label) "
-                    + "(the limit is \(Self.time(Self.clockSecondsMax)))"
+                    "its clock is \(Self.time(difference.magnitude)) \(difference > 0 ? "ahead of" : "behind") the clock "
+                    + "of \(right.member.label) (the limit is \(Self.time(Self.clockSecondsMax)))"
                 let cure = "Synchronize the machines' clocks. Consensus does not depend on them, but certificates, signed tokens and logs do."
                 findings.append(
                     Finding(.clockSkew, .warning, [member.id], evidence, cure: cure, commands: commands(toSetClockOf: member)))
             }
         }
         for member in answering where !compared.contains(member.id) {
-            omit(.clock, for: member.id, "that needs a direct connection to it and to another member")
+            omit(.clock, for: member.id, "this check needs a direct connection to it and to another member")
         }
     }
 
@@ -104,15 +104,17 @@ extension Diagnosis {
         let open = exposed.filter { $0.access == .open }
         guard !open.isEmpty else { return }
         guard !isInPrivateNetwork else {
-            return omit(.access, for: nil, "the members ask for no credentials in this container's network; only the host can tell who reaches it")
+            return omit(
+                .access, for: nil,
+                "the members require no credentials in this container's network; who can reach that network can be checked only on the host")
         }
         let clients = open.filter { !$0.isPeer }.map(\.url).joined(separator: ", ")
         let peers = open.filter(\.isPeer).map(\.url).joined(separator: ", ")
-        let ofPeers = "the peer port takes requests without a certificate at \(peers)"
+        let ofPeers = "the peer port accepts requests without a certificate at \(peers)"
         guard !clients.isEmpty else {
             let cure =
-                "Require certificates there (--peer-client-cert-auth): users and roles do not apply. "
-                + "See docs/operate/security.md, \"TLS between members\"."
+                "Require certificates on the peer port (--peer-client-cert-auth): users and roles do not "
+                + "apply. See docs/operate/security.md, \"TLS between members\"."
             return findings.append(Finding(.openPeerPort, .warning, [], ofPeers + ", and not only from its own machine", cure: cure))
         }
         let evidence = "the cluster is open: \(clients) can be used without a user or a certificate, and not only from its own machine"

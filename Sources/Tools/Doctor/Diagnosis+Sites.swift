@@ -20,8 +20,8 @@ extension Diagnosis {
         guard !ids.isEmpty, facts.answers.split == nil else { return }
         failed.formUnion(ids)
         let cure: String =
-            "When these members run and reach the other site, make them its standby. That first saves the writes that only they have. "
-            + "See docs/operate/sites.md, \"The way back\"."
+            "When these members are running and can reach the other site, make them its standby. That first saves "
+            + "the writes that only they have. See docs/operate/sites.md, \"The way back\"."
         findings.append(
             Finding(
                 .shutOut, hasQuorum ? .warning : .critical, ids, "another site has taken over, and these members serve nothing", cure: cure,

@@ -41,7 +41,7 @@ extension Diagnosis {
     }
 
     private mutating func reportDisk(of member: Member, _ signs: [String], _ severity: Finding.Severity) {
-        var cure = "Stop other work on that disk, or give the log a faster one or one of its own (--wal-dir)."
+        var cure = "Stop other work on that disk, or give the log a faster or dedicated disk (--wal-dir)."
         var commands: [String] = []
         let fast = answering.first {
             $0.votes && Self.median($0.means { ($0[.syncSeconds], $0[.syncs]) }) <= limits.syncSeconds && $0.id != member.id
@@ -140,7 +140,7 @@ extension Diagnosis {
                 suspect(leak(at: member, "the number of watchers " + rise))
             } else if slow >= Self.slowWatchersMax {
                 let evidence = "at least \(Self.count(slow)) of \(Self.count(last)) watchers were behind throughout \(Self.time(facts.seconds))"
-                let cure = "Their clients do not take the events. Have them read or cancel their watches. " + Self.whoWatches
+                let cure = "Their clients are not reading the events. Have them read or cancel their watches. " + Self.whoWatches
                 suspect(Finding(.slowWatchers, .warning, [member.id], evidence, cure: cure))
             }
         }
@@ -151,7 +151,7 @@ extension Diagnosis {
     private func leak(at member: Member, _ evidence: String) -> Finding {
         let most = member.metrics?.series[.clientWatches]?.max { $0.value < $1.value }
         let holder = most.flatMap { series in series.label("client").map { "; \($0) holds \(Self.count(series.value))" } } ?? ""
-        let cure = "A client opens watches and does not cancel them. Restarting it frees them; then correct it. " + Self.whoWatches
+        let cure = "A client opens watches and does not cancel them. Restart the client to free them, and then fix it. " + Self.whoWatches
         let commands = most == nil ? [] : member.listed.clientURLs.prefix(1).map { "curl -fsS \($0)/debug/watches" }
         return Finding(.leakingWatchers, .warning, [member.id], evidence + holder, cure: cure, commands: commands)
     }

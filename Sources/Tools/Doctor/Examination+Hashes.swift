@@ -20,7 +20,7 @@ extension Examination {
             let ofAsked = asked.count > 1 ? late : "no other member gives a hash"
             let isAsked = asked.contains { $0.id == member.id }
             facts.members[position].failures[.hash] =
-                isAsked ? ofAsked : "a learner is compared only if it keeps up, and its metrics show that it is one of ours"
+                isAsked ? ofAsked : "a learner is compared only if it keeps up, and its metrics show that it runs etcd-swift"
         }
         guard asked.count > 1 else { return }
         let deadline = Clock.now + patience

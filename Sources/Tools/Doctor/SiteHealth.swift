@@ -55,7 +55,8 @@ package struct SiteHealth {
         guard hasQuorum else {
             let able: [String] = Set(sites.flatMap(\.successors)).ordered()
             return able.isEmpty
-                ? [] : ["If the other voters are lost with their site, go on with: etcdctl site takeover \(able.joined(separator: " or "))"]
+                ? []
+                : ["If the other voters are lost with their site, force a failover with: etcdctl site takeover \(able.joined(separator: " or "))"]
         }
         return sites.map { site in
             let name: String = site.name.isEmpty ? "the members without a site" : "site \(site.name)"
@@ -72,7 +73,7 @@ package struct SiteHealth {
     }
 
     static func distance(_ lag: Etcdserverpb.Standby?) -> String {
-        guard let lag else { return "is behind by an unknown amount, because the leader is out of reach from here" }
+        guard let lag else { return "is behind by an unknown amount, because the leader is unreachable from here" }
         if lag.shutOut { return "is shut out until etcdctl site rejoin" }
         guard lag.known else { return "has not answered this leader" }
         let revisions: String = "\(lag.revisions) revision\(lag.revisions == 1 ? "" : "s")"

@@ -26,8 +26,9 @@ package enum EtcdctlProgram {
             Command(
                 "etcdctl", "Read, write and administer an etcd cluster",
                 text: """
-                    A variable can take the place of each global flag: ETCDCTL_ENDPOINTS that of --endpoints, and so on. If both are set, they must agree.
-                    ETCDCTL_OUTPUT_VERSION=3.6 or 3.7 selects the output of that release of etcd. Without it, the output is that of 3.5.
+                    Each global flag can be set as an environment variable: for example, --endpoints is ETCDCTL_ENDPOINTS. If both are set,
+                    they must agree.
+                    ETCDCTL_OUTPUT_VERSION=3.6 or 3.7 selects the output of that etcd release. By default, the output matches 3.5.
                     """,
                 examples: """
                     etcdctl --endpoints=10.0.0.1:2379,10.0.0.2:2379 get color
@@ -61,28 +62,28 @@ package enum EtcdctlProgram {
 
     static let globalFlags: [CommandFlag] = [
         .strings("endpoints", default: "127.0.0.1:2379", "members to ask, separated by commas"),
-        .bool("debug", "show all settings and what happens to connections"),
+        .bool("debug", "show all settings and connection events"),
         .string("write-out", "w", default: "simple", "format of the output: simple, table, fields, json or protobuf"),
-        .bool("hex", "show keys and values as hexadecimal bytes; with -w json, ids as hexadecimal texts"),
-        .duration("dial-timeout", default: "2s", "longest wait for a connection"),
-        .duration("command-timeout", default: "5s", "longest wait for an answer"),
-        .duration("keepalive-time", default: "2s", "silence after which a connection is tested"),
-        .duration("keepalive-timeout", default: "6s", "time that a test may take before the connection is given up"),
+        .bool("hex", "show keys and values as hexadecimal bytes; with -w json, IDs as hexadecimal strings"),
+        .duration("dial-timeout", default: "2s", "timeout for establishing a connection"),
+        .duration("command-timeout", default: "5s", "timeout for a response"),
+        .duration("keepalive-time", default: "2s", "idle time before a keepalive probe is sent"),
+        .duration("keepalive-timeout", default: "6s", "time to wait for a keepalive response before closing the connection"),
         .bool("insecure-transport", default: true, "do not use TLS for endpoints without a scheme"),
-        .bool("insecure-discovery", default: true, "use members found through DNS also without TLS"),
+        .bool("insecure-discovery", default: true, "use members found through DNS even without TLS"),
         .bool(
             "insecure-skip-tls-verify",
-            "trust any certificate of a server; for tests only, since the connection can then be read on its way"),
+            "do not verify server certificates; for tests only, because the connection can be intercepted"),
         .string("cert", "file with this client's certificate"),
         .string("key", "file with the private key of --cert"),
-        .string("cacert", "file with the authorities that may sign servers' certificates"),
-        .string("user", "sign in as name or name:password; a missing password is asked for"),
+        .string("cacert", "CA file for verifying server certificates"),
+        .string("user", "log in as name or name:password; prompts for a missing password"),
         .string(
-            "password", "password for --user, which then is the name alone"),
+            "password", "password for --user, which must then be only a name"),
         .string("discovery-srv", "d", "domain whose DNS records (_etcd-client._tcp, _etcd-client-ssl._tcp) list the members"),
-        .string("discovery-srv-name", "name that those records have behind _etcd-client or _etcd-client-ssl"),
-        .int("max-request-bytes", hidden: true, "largest request in bytes; has no effect here"),
-        .int("max-recv-bytes", hidden: true, "largest answer in bytes; has no effect here"),
-        .string("auth-jwt-token", hidden: true, "token to sign in with, in place of --user"),
+        .string("discovery-srv-name", "suffix after _etcd-client or _etcd-client-ssl in the DNS record names"),
+        .int("max-request-bytes", hidden: true, "maximum request size in bytes; has no effect here"),
+        .int("max-recv-bytes", hidden: true, "maximum response size in bytes; has no effect here"),
+        .string("auth-jwt-token", hidden: true, "authentication token to use in place of --user"),
     ]
 }

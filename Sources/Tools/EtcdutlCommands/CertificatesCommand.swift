@@ -7,11 +7,12 @@ enum CertificatesCommand {
     static let command = Command(
         "certificates", arguments: "<member> ...", "Make certificates for a cluster's members and clients",
         text: """
-            Writes ca.pem, and for each member and client NAME.pem and NAME-key.pem. Certificates that are there are kept.
-            One that ends within \(CertificateAuthority.renewalDays) days, lacks a host or does not fit its key is replaced.
-            Members read it again without a restart.
-            The authority's key is needed for further certificates only. Keep it where the members cannot read it.
-            If \(KeyPassphrase.variable) names a file, new keys are encrypted with its first line.
+            Writes ca.pem, and NAME.pem and NAME-key.pem for each member and client. An existing
+            certificate is replaced only if it expires within \(CertificateAuthority.renewalDays) days, lacks a host or does not match its
+            key. Members reload certificates without a restart.
+
+            The CA key is needed only to issue more certificates. Keep it where the members cannot read it.
+            If \(KeyPassphrase.variable) specifies a file, its first line is the passphrase that encrypts new keys.
             """,
         examples: """
             etcdutl certificates --dir certificates --hosts etcd.example.com --clients root m1 m2 m3
@@ -20,10 +21,10 @@ enum CertificatesCommand {
             """,
         flags: [
             CommandFlag("dir", nil, .string, "certificates", "directory for the files"),
-            CommandFlag("ca-key", nil, .string, "", "file of the authority's key (default \"ca-key.pem\" in --dir)"),
+            CommandFlag("ca-key", nil, .string, "", "CA key file (default \"ca-key.pem\" in --dir)"),
             CommandFlag(
                 "hosts", nil, .strings, "localhost,127.0.0.1", "names and addresses by which clients reach the members, besides their own names"),
-            CommandFlag("clients", nil, .strings, "root", "clients; with authentication on, each is the user of that name"),
+            CommandFlag("clients", nil, .strings, "root", "client names; with authentication enabled, each is also the user name"),
             CommandFlag("days", nil, .uint, "365", "how long new certificates are valid"),
         ]
     ) { input in
@@ -38,7 +39,7 @@ enum CertificatesCommand {
         guard (1...36_500).contains(days) else { throw TLSError("--days has to be from 1 to 36500; it is \(days)") }
         for name in input.arguments + clients {
             guard !name.isEmpty, !name.contains("/"), !name.hasPrefix("."), name != "ca" else {
-                throw TLSError("\"\(name)\" cannot be the name of a certificate, which is also that of its file")
+                throw TLSError("\"\(name)\" cannot be the name of a certificate, because it is also used as the file name")
             }
         }
         if let twice = input.arguments.first(where: clients.contains) {

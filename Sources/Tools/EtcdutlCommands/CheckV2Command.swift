@@ -13,10 +13,10 @@ enum CheckV2Command {
 
     private static let v2Store = Command(
         "v2store", "Look for keys of the v2 API, with which upstream etcd 3.6 does not start",
-        text: "Exit status: 0 if there are none, 1 if there are. Members of this implementation keep such keys in every release.",
+        text: "Exit status: 0 if there are none, 1 if there are. etcd-swift keeps such keys in every release.",
         examples: "etcdutl check v2store --data-dir /var/lib/etcd",
         flags: [
-            CommandFlag("data-dir", nil, .string, "", "data directory of the member; always needed", isRequired: true),
+            CommandFlag("data-dir", nil, .string, "", "data directory of the member; required", isRequired: true),
             CommandFlag("wal-dir", nil, .string, "", "directory of the member's log, if it is not in --data-dir"),
         ]
     ) { input in

@@ -7,10 +7,10 @@ import Storage
 /// `etcdutl defrag`: returns free space in a stopped member's database to the file system.
 enum DefragmentCommand {
     static let command = Command(
-        "defrag", "Give unused room in a stopped member's database back to the disk",
-        text: "A member that runs holds its data directory locked; `etcdctl defrag` is for that.",
+        "defrag", "Release unused disk space in a stopped member's database",
+        text: "A running member locks its data directory; use `etcdctl defrag` for a running member.",
         examples: "etcdutl defrag --data-dir /var/lib/etcd",
-        flags: [CommandFlag("data-dir", nil, .string, "", "data directory of the member; always needed", isRequired: true)]
+        flags: [CommandFlag("data-dir", nil, .string, "", "data directory of the member; required", isRequired: true)]
     ) { input in
         EtcdutlProgram.reporting { () throws(ToolError) in
             _ = try ReportFormat(input)

@@ -19,7 +19,7 @@ package enum EtcdutlProgram {
 
     private static var root: Command {
         Command(
-            "etcdutl", "Works on snapshot files, and on data directories of members that do not run.",
+            "etcdutl", "Works on snapshot files, and on the data directories of stopped members.",
             flags: [
                 CommandFlag("write-out", "w", .string, "simple", "format of the output: simple, table, fields or json"), StoppedMember.timeout,
             ], flagsAreGlobal: true,

@@ -6,9 +6,9 @@ import Offline
 enum HashKVCommand {
     static let command = Command(
         "hashkv", arguments: "<filename>", "Compute the hash by which members compare their data",
-        text: "The file holds what a member holds if `etcdctl endpoint hashkv` says the same for the same revision.",
+        text: "The file has the same data as a member if `etcdctl endpoint hashkv` prints the same hash for the same revision.",
         examples: "etcdutl hashkv backup.db",
-        flags: [CommandFlag("rev", nil, .int, "0", "leave out what is newer than this revision (0: nothing)")] + OpenedDatabase.flags
+        flags: [CommandFlag("rev", nil, .int, "0", "hash only up to this revision (0: the latest)")] + OpenedDatabase.flags
     ) { input in
         EtcdutlProgram.reporting { () throws(ToolError) in
             let format = try ReportFormat(input)

@@ -15,16 +15,18 @@ enum MigrateCommand {
     static let command = Command(
         "migrate", "Make a stopped member's data directory usable for upstream etcd",
         text: """
-            The member keeps its place in the cluster and all its data. There is no need for the other direction: etcd-swift
-            imports the directory of upstream etcd when it starts there.
-            A cluster takes no member of a release below its own version. To go back to 3.5, run `etcdctl downgrade enable 3.5` first.
+            The member keeps its place in the cluster and all its data. The opposite direction needs no command: etcd-swift imports
+            a data directory of upstream etcd at startup.
+
+            A cluster rejects members whose release is older than the cluster version. To roll back to 3.5, run `etcdctl downgrade
+            enable 3.5` first.
             """,
         examples: "etcdutl migrate --data-dir /var/lib/etcd --target-version 3.5",
         flags: [
-            CommandFlag("data-dir", nil, .string, "", "data directory of the member; always needed", isRequired: true),
-            CommandFlag("target-version", nil, .string, "", "release that is to run there, such as 3.5; always needed", isRequired: true),
+            CommandFlag("data-dir", nil, .string, "", "data directory of the member; required", isRequired: true),
+            CommandFlag("target-version", nil, .string, "", "release that will use the directory, such as 3.5; required", isRequired: true),
             CommandFlag("wal-dir", nil, .string, "", "log of the member, if it is not in its data directory"),
-            CommandFlag("force", nil, .bool, "false", "go on although members of that release may not start in this cluster"),
+            CommandFlag("force", nil, .bool, "false", "continue even if members of that release may not start in this cluster"),
         ]
     ) { input in
         EtcdutlProgram.reporting { () throws(ToolError) in
@@ -54,7 +56,8 @@ enum MigrateCommand {
         }
         if let newest = try member.directory.snapshots.names().last, newest.index > backend.appliedIndex {
             throw ToolError(
-                "the member was stopped while it took over the leader's data (\(newest)). Start it, wait until it is healthy, stop it, and try again")
+                "the member was stopped while it was installing the leader's data (\(newest)). "
+                    + "Start it, wait until it is healthy, stop it, and try again")
         }
         if target < Version(3, 6), try !WALReader.exists(member.directory.log) {
             Logger.tool.warn("the log is not in the data directory, so it was not checked for entries that the release cannot replay")
@@ -102,7 +105,7 @@ enum MigrateCommand {
         let name = "\(target.major).\(target.minor)"
         if target < cluster.minorRelease {
             return "this member's cluster has version \(cluster), and a member of \(name) does not start there. While the cluster runs, use "
-                + "`etcdctl downgrade enable \(name)`, wait until `etcdctl endpoint status` shows \(name), and stop the member then"
+                + "`etcdctl downgrade enable \(name)`, wait until `etcdctl endpoint status` shows \(name), and then stop the member"
         }
         guard target.major == cluster.major, target.minor <= cluster.minor + 1 else {
             return "this member's cluster has version \(cluster): upgrade by one release at a time"

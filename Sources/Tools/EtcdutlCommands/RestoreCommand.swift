@@ -14,27 +14,30 @@ enum RestoreCommand {
         Command(
             "restore", arguments: "<filename> [options]", "Make a new member's data directory from a snapshot",
             text: """
-                The members that it starts form a new cluster with the old data. Run it once for each of them, with the same snapshot and the
-                same --initial-cluster, then start them all. If it is interrupted, run it again: a directory appears complete or not at all.
-                In place of a snapshot it takes the data directory of a stopped or killed member, with the writes that only its log has.
+                The restored members form a new cluster with the old data. Run the command once for each member, with the same snapshot
+                and the same --initial-cluster, then start all members. If it is interrupted, run it again: a directory appears complete
+                or not at all.
+
+                Instead of a snapshot, you can pass the data directory of a stopped or killed member. The restore then includes the
+                writes that only the member's log contains.
                 """,
             examples: """
                 etcdutl snapshot restore backup.db --data-dir /var/lib/etcd --name m1 --initial-advertise-peer-urls http://10.0.0.1:2380 \\
                     --initial-cluster m1=http://10.0.0.1:2380,m2=http://10.0.0.2:2380
                 """,
             flags: [
-                CommandFlag("data-dir", nil, .string, "", "directory to make; may exist, but only empty; without it, NAME.etcd"),
-                CommandFlag("wal-dir", nil, .string, "", "directory for the log alone, if it is not to be in --data-dir"),
+                CommandFlag("data-dir", nil, .string, "", "directory to create, which must be empty if it exists; defaults to NAME.etcd"),
+                CommandFlag("wal-dir", nil, .string, "", "separate directory for the log, instead of --data-dir"),
                 CommandFlag("initial-cluster", nil, .string, "default=http://localhost:2380", "all members of the new cluster: name=URL,..."),
-                CommandFlag("initial-cluster-token", nil, .string, "etcd-cluster", "name of the new cluster, to keep it apart from others"),
+                CommandFlag("initial-cluster-token", nil, .string, "etcd-cluster", "name of the new cluster, to distinguish it from other clusters"),
                 CommandFlag("initial-advertise-peer-urls", nil, .string, "http://localhost:2380", "this member's URLs in --initial-cluster"),
                 CommandFlag("name", nil, .string, "default", "this member's name in --initial-cluster"),
-                CommandFlag("skip-hash-check", nil, .bool, "false", "take a file without a checksum, such as a stopped member's database"),
+                CommandFlag("skip-hash-check", nil, .bool, "false", "accept a file without a checksum, such as a stopped member's database"),
                 CommandFlag("initial-memory-map-size", nil, .uint, mapSize, "has no effect here"),
-                CommandFlag("bump-revision", nil, .uint, "0", "add this to the revision, so that clients never see one again that they have seen"),
-                CommandFlag("mark-compacted", nil, .bool, "false", "have all watches begin anew; always together with --bump-revision"),
+                CommandFlag("bump-revision", nil, .uint, "0", "add this to the revision, so that no revision that clients have seen is reused"),
+                CommandFlag("mark-compacted", nil, .bool, "false", "force all watches to restart; must be used together with --bump-revision"),
                 CommandFlag("from-wal-dir", nil, .string, "", "log of the member whose data is restored, if it is not in its data directory"),
-                CommandFlag("keep-bbolt", nil, .bool, "false", "also write member/snap/db; on with ETCD_KEEP_BBOLT=true, and in the compat image"),
+                CommandFlag("keep-bbolt", nil, .bool, "false", "also write member/snap/db; enabled by ETCD_KEEP_BBOLT=true, and in the compat image"),
                 UnpackedFile.identityFlag, StoredFiles.uncommittedFlag,
             ]
         ) { input in

@@ -8,20 +8,23 @@ import Storage
 /// `etcdutl snapshot salvage`: for a member whose database is damaged when nothing else has its data.
 enum SalvageCommand {
     static let command = Command(
-        "salvage", arguments: "<filename> --data-dir <directory>", "Save what is intact of a damaged database, if there is no backup",
+        "salvage", arguments: "<filename> --data-dir <directory>", "Save the intact data from a damaged database, if there is no backup",
         text: """
-            The database stays as it is. The file is a snapshot, which `etcdutl snapshot restore` takes. It lacks what is damaged, and the command
-            says which changes those are, as far as that is known. A key whose last change is missing has an older value, or is there again after its
-            deletion: compare the data before you rely on it.
-            It takes a database that the member has put aside if there is no better one, and applies all later writes in the member's log.
-            An existing file is never replaced. A FIFO, a device and - for standard output are written to, from a copy in TMPDIR.
+            The database is not modified. The output is a snapshot for `etcdutl snapshot restore`. It omits whatever is damaged, and
+            the command reports the missing changes as far as they are known. A key whose last change is missing has an older value,
+            or reappears after its deletion, so compare the data before you rely on it.
+
+            If there is no better database, the command uses one that the member has set aside. It applies all later writes in the
+            member's log.
+
+            An existing file is never replaced. A FIFO, a device or standard output (-) is written to from a copy in TMPDIR.
             """,
         examples: """
             etcdutl snapshot salvage salvaged.db --data-dir /var/lib/etcd
             etcdutl snapshot restore salvaged.db --data-dir /var/lib/etcd.new
             """,
         flags: [
-            CommandFlag("data-dir", nil, .string, "", "data directory of the stopped member; always needed", isRequired: true),
+            CommandFlag("data-dir", nil, .string, "", "data directory of the stopped member; required", isRequired: true),
             CommandFlag("wal-dir", nil, .string, "", "log of the member, if it is not in its data directory"),
         ]
     ) { input in
@@ -57,15 +60,16 @@ enum SalvageCommand {
         let part = try PartFile(for: path)
         let snap: String = member.path + "/member/snap"
         guard case (let source, var report)? = try LostDatabaseFiles.salvage(in: snap, to: part.path) else {
-            throw ToolError("nothing was saved: no change in \(snap)/lmdb has a checksum that fits; builds before the first release wrote none")
+            throw ToolError("nothing was saved: no change in \(snap)/lmdb has a valid checksum; builds before the first release wrote none")
         }
         if source != snap + "/lmdb" { StandardStreams.errorLine("Note: the data is from \(source), which the member has put aside") }
         let findings: LogFindings = try member.complete(part.path, &report)
         findings.tell()
         if findings.applied > 0, report.intactFrom == nil {
             StandardStreams.errorLine(
-                "Warning: the last \(findings.applied) requests of `etcdutl log \(member.log ?? "")` were applied without what is lost. Those that depend on it may "
-                    + "have changed other keys than before, and got other revisions: check them, and restore with --bump-revision and --mark-compacted"
+                "Warning: the last \(findings.applied) requests of `etcdutl log \(member.log ?? "")` were applied without "
+                    + "the lost data. Requests that depend on it may have changed other keys than before, and got other "
+                    + "revisions: check them, and restore with --bump-revision and --mark-compacted"
             )
         }
         if report.intactFrom == nil,
@@ -127,7 +131,7 @@ enum SalvageCommand {
         lines += report.incomplete.map { "bucket \($0.bucket) had \($0.expected) rows, and \($0.found) are intact" }
         lines += report.repairs
         if !report.knowsFreePages {
-            lines.append("the list of free pages is damaged too: keys may be there again that were deleted, and users or settings be older ones")
+            lines.append("the list of free pages is damaged too: deleted keys may reappear, and users or settings may be out of date")
         }
         if let place = report.unreadableFrom {
             lines.append(

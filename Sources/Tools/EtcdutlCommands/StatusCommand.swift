@@ -8,8 +8,8 @@ enum StatusCommand {
     static let command = Command(
         "status", arguments: "<filename>", "Show what a snapshot file holds",
         text: """
-            In simple format, the line has: hash, revision, number of keys, size.
-            The exit status is 1 for a file that a restore would refuse. JSON then has "restorable":false and the "error".
+            In simple format, the line shows: hash, revision, number of keys, size.
+            If a restore would reject the file, the exit status is 1, and JSON output includes "restorable":false and the "error".
             """,
         examples: "etcdutl snapshot status backup.db -w table", flags: OpenedDatabase.flags
     ) { input in

@@ -29,7 +29,7 @@ package struct GoStart {
         let retry: String = "Start the member, wait until it is healthy, stop it with SIGTERM, and try again"
         let obstacle: LogIndex? = entries.last { !Self.canReplay($0, release) }?.index
         if let obstacle, obstacle > applied {
-            throw ToolError("the database lacks entry \(obstacle) of the log, which a Go etcd of \(release) cannot replay. \(retry)")
+            throw ToolError("the database lacks entry \(obstacle) of the log, which upstream etcd \(release) cannot replay. \(retry)")
         }
         let saved = try MemberFiles.v2Store(recovered.snapshot)
         let stored = try V2Store(from: backend)

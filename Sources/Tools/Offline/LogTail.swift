@@ -46,7 +46,8 @@ struct LogTail {
         loss = log.loss
         guard log.lastIndex >= start else {
             throw ToolError(
-                loss ?? "the log in \(directory) ends at entry \(log.lastIndex), before the database's \(start); it is cut off or another's")
+                loss ?? "the log in \(directory) ends at entry \(log.lastIndex), before the database's "
+                    + "\(start); it is cut off or belongs to another member")
         }
         var last = start
         if log.lastIndex > start {
@@ -143,7 +144,7 @@ struct LogTail {
                 findings.doubt = "\(text). That end is included, although the cluster may have dropped it; \(list) it"
             } else {
                 lacks.append(
-                    "\(text). That end is left out, although clients may have seen it acknowledged; \(list) it, and --with-uncommitted takes it")
+                    "\(text). That end is left out, although clients may have seen it acknowledged; \(list) it, and --with-uncommitted includes it")
             }
         }
         if let loss { lacks.append("acknowledged writes may be missing from \(files.path): \(loss)") }

@@ -67,7 +67,7 @@ package final class OpenedDatabase {
         guard tail.isNeeded else { return }
         let folder = TemporaryCopy.folder(preferring: scratch)
         do { replayed = try tail.apply(to: file.path, isLMDB: database.isLMDB, in: folder, workingIn: work ?? folder) } catch {
-            let advice = folder == scratch ? "" : "; TMPDIR names another place, which needs room for twice the database"
+            let advice = folder == scratch ? "" : "; TMPDIR names another place, which needs space for twice the size of the database"
             let reason = (error as? BackendError)?.damage.map { "the database is damaged: \($0)" } ?? "\(error)\(advice)"
             throw ToolError(naming("the database of \(files.path) is behind its log, which cannot be applied to a copy: \(reason)"))
         }

@@ -46,7 +46,7 @@ package enum SnapshotCheck {
                 while try cursor.next() {
                     guard !cursor.isBucket, cursor.key.byteCount > 0, bucket != .key || takeRow(cursor.key, cursor.value, after: &last, &live) else {
                         throw ToolError(
-                            "\(name) is damaged: the row at byte \(cursor.valuePlace) has no place in bucket \(bucket.name); use another copy")
+                            "\(name) is damaged: the row at byte \(cursor.valuePlace) does not belong in bucket \(bucket.name); use another copy")
                     }
                     status.add(cursor, row: bucket == .key ? last : nil)
                     if bucket != .key { others.put(bucket, key: cursor.key, value: cursor.value) }
@@ -80,14 +80,14 @@ package enum SnapshotCheck {
             return
         }
         throw ToolError(
-            "\(name) is of a cluster at version \(version), and this release serves the data of versions up to \(newest). Restore it with the "
-                + "release that it comes from, or take a snapshot after etcdctl downgrade enable")
+            "\(name) is from a cluster at version \(version), and this release serves the data of versions up to \(newest). "
+                + "Restore it with the release that it comes from, or take a snapshot after etcdctl downgrade enable")
     }
 }
 
 extension ToolError {
     static func wrongDigest(_ path: String) -> ToolError {
-        ToolError("\(path) is damaged: its content does not have the SHA-256 at its end; use another copy")
+        ToolError("\(path) is damaged: its content does not match the SHA-256 at its end; use another copy")
     }
 
     static func lostDigest(_ path: String) -> ToolError {

@@ -5,7 +5,7 @@ import EtcdPlatform
 
 /// The content of a user's file that may be compressed or encrypted: the file itself, or a temporary copy that is there as long as this object.
 package final class UnpackedFile {
-    package static let identityFlag = CommandFlag("identity", nil, .string, "", "file of age-keygen with the private key, for an encrypted backup")
+    package static let identityFlag = CommandFlag("identity", nil, .string, "", "age-keygen file with the private key, for an encrypted backup")
 
     package let path: String
     private let original: String

@@ -57,7 +57,7 @@ struct AgeHeader {
     /// Returns the text that the MAC covers, and the MAC.
     private mutating func read() throws(ArchiveError) -> (signed: [UInt8], mac: [UInt8]) {
         let version = try line()
-        guard version.last != 0x0D else { throw input.damaged("it was copied as text, which has changed its line ends") }
+        guard version.last != 0x0D else { throw input.damaged("it was copied as text, which has changed its line endings") }
         guard version.elementsEqual((Self.format + "v1").utf8) else {
             throw ArchiveError("\(input.name) is damaged, or has another version of age's format than v1; decrypt it first with age -d")
         }

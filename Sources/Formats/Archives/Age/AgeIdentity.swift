@@ -37,7 +37,7 @@ package struct AgeIdentity: Sendable, CustomStringConvertible {
         for word in words where !word.begins("age1") { identities.append(try parse(word)) }
         guard !identities.isEmpty else {
             let found = words.isEmpty ? "no key" : "only a public key, which cannot decrypt"
-            throw ArchiveError("\(source) has \(found); name the file of age-keygen, with a line that begins with AGE-SECRET-KEY-")
+            throw ArchiveError("\(source) has \(found); specify a file from age-keygen, with a line that begins with AGE-SECRET-KEY-")
         }
         return identities
     }
@@ -47,7 +47,8 @@ package struct AgeIdentity: Sendable, CustomStringConvertible {
             throw ArchiveError("\(word.place) has \(kind), which is not supported; decrypt the file first with age -d -i")
         }
         guard word.begins(AgeKeyText.privatePrefix) else {
-            throw ArchiveError("\(word.place) has no private key of age; name the file of age-keygen, with a line that begins with AGE-SECRET-KEY-")
+            throw ArchiveError(
+                "\(word.place) has no private key of age; specify a file from age-keygen, with a line that begins with AGE-SECRET-KEY-")
         }
         guard let scalar = Bech32.decode(word.bytes, prefix: AgeKeyText.privatePrefix), scalar.count == AgeCrypto.keyBytes,
             let point = AgeCrypto.x25519(scalar, AgeCrypto.basePoint)

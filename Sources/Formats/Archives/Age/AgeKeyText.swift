@@ -28,7 +28,7 @@ enum AgeKeyText {
     }
 
     static func tooLarge(_ source: String) -> ArchiveError {
-        ArchiveError("\(source) is larger than \(bytesMax >> 10) KiB, and so no file of keys; check the path")
+        ArchiveError("\(source) is larger than \(bytesMax >> 10) KiB, which is the limit for a key file; check the path")
     }
 
     /// Also one that has lost its first letters.

@@ -12,8 +12,8 @@ package struct AgeRecipient: Hashable, Sendable, CustomStringConvertible {
         let words = try AgeKeyText.words(text, source: source)
         if let secret = words.first(where: { AgeKeyText.hasPrivateKey($0.bytes) }) {
             throw ArchiveError(
-                "\(secret.place) has a private key, which must stay away from where backups are made. Give its public key, age1…, which "
-                    + "age-keygen -y prints")
+                "\(secret.place) has a private key, which must not be stored where backups are "
+                    + "made. Give its public key, age1…, which age-keygen -y prints")
         }
         var (recipients, seen) = ([AgeRecipient](), Set<AgeRecipient>())
         for word in words {

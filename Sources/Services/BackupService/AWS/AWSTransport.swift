@@ -62,7 +62,7 @@ final class AWSTransport {
         guard let time = reply.timeOfRefusal, abs(time - serverSeconds) > 240 || reply.code == "RequestTimeTooSkewed" else { return false }
         skewSeconds += time - serverSeconds
         logger.warn(
-            "the clock of this machine differs from the storage's; set it, since it dates the backups",
+            "the clock of this machine differs from the storage's; correct it, because it determines the timestamps of the backups",
             ["storage-ahead-by": .interval(.seconds(skewSeconds))])
         return true
     }

@@ -36,7 +36,7 @@ struct ContainerCredentials {
         let reply = try transport.retrying { () throws(BackupFailure) in try transport.exchange(request, with: address) }
         guard reply.isSuccess else {
             throw BackupFailure(
-                .storage, "the agent at \(address.root) gives no credentials (\(reply.summary)); check \(url.origin) and the authorization token")
+                .storage, "the agent at \(address.root) returned no credentials (\(reply.summary)); check \(url.origin) and the authorization token")
         }
         return try AWSCredentials(json: Bytes(reply.text), isVersioned: false, origin: url.origin)
     }

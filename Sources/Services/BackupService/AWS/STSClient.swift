@@ -59,7 +59,7 @@ struct STSClient {
                 reply.isTransient
                 ? "check the network, or name another server with AWS_ENDPOINT_URL_STS"
                 : "check the role's trust policy, and \(source?.advice ?? "the web identity token")"
-            throw role.mistake("STS at \(address) gives no credentials for the role (\(reply.summary)); \(advice)")
+            throw role.mistake("STS at \(address) returned no credentials for the role (\(reply.summary)); \(advice)")
         }
         func value(_ name: String) -> String? { S3Text.value(name, in: reply.text[...])?.trimmed }
         return try AWSCredentials(

@@ -43,7 +43,7 @@ struct Setting: Equatable, Sendable {
     static func hint(_ text: String) -> String {
         if text.hasPrefix("\"") || text.hasPrefix("'") { return "; the quotes count as part of the value, so remove them" }
         let hasComment = text.split(whereSeparator: \.isWhitespace).dropFirst().contains { $0.hasPrefix("#") || $0.hasPrefix(";") }
-        return hasComment ? "; a comment counts as part of the value unless it has a line of its own" : ""
+        return hasComment ? "; a comment is treated as part of the value unless it has a line of its own" : ""
     }
 }
 

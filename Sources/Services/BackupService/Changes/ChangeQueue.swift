@@ -49,7 +49,7 @@ final class ChangeQueue: Sendable {
         registry.sampled("etcd_backup_changes_revision", help: "The last revision whose changes are stored.") { [self] in
             Double(with { $0.stored?.last ?? 0 })
         }
-        registry.sampled("etcd_backup_changes_waiting_bytes", help: "Changes in memory that wait for the storage.") { [self] in
+        registry.sampled("etcd_backup_changes_waiting_bytes", help: "Changes in memory that are waiting to be stored.") { [self] in
             Double(with { $0.bytes })
         }
     }

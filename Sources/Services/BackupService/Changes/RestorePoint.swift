@@ -103,7 +103,7 @@ struct RestorePoint {
         }
         return BackupFailure(
             .storage,
-            "revision \(revision) was recorded more than once with other keys, as after a restore; choose with \(ways.joined(separator: " or "))")
+            "revision \(revision) was recorded more than once with different keys, as after a restore; choose with \(ways.joined(separator: " or "))")
     }
 
     // MARK: A date, or the newest state
@@ -152,7 +152,7 @@ struct RestorePoint {
     private func checkReplacement(_ choice: BackupChoice, _ catalogue: Catalogue, _ breaks: [HistoryBreak]) throws(BackupFailure) {
         for backup in catalogue.backups where catalogue.damaged.contains(backup.name) && backup.seconds > snapshot.seconds {
             guard period?.leads(to: backup, breaks) != true else { continue }
-            throw Self.refusal("no recorded changes lead there from an earlier backup", [period.map { Self.end(of: $0) } ?? snapshot.name])
+            throw Self.refusal("no recorded changes lead to that point from an earlier backup", [period.map { Self.end(of: $0) } ?? snapshot.name])
         }
     }
 
@@ -186,7 +186,7 @@ struct RestorePoint {
         // Keys were deleted while the recording went on, and names do not tell when.
         if period == nil, !end.periods.isEmpty { way += " (or better a date or revision just before the loss: all are recorded)" }
         warnings.append(
-            "the cluster had lost data or was restored by \(mark.time), and this is a state after that; for the one before, take --at \(way)")
+            "the cluster had lost data or was restored by \(mark.time), and this is a state after that; for the earlier state, take --at \(way)")
     }
 
     private static func time(_ seconds: Int64) -> String { WallTime.shortest(seconds * 1_000_000_000) }

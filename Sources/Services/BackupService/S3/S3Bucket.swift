@@ -105,7 +105,7 @@ final class S3Bucket: BackupStorage {
         try? abortOldUploads(before: backup.seconds - 86_400)
         let begun = try client.send(S3Client.Request("POST", key(backup), [("uploads", "")]))
         guard let id = S3Text.value("UploadId", in: begun.text[...]) else {
-            throw BackupFailure(.storage, "the storage of \(place) begins no upload in parts; raise --s3-part-mib")
+            throw BackupFailure(.storage, "the storage of \(place) did not start an upload in parts; raise --s3-part-mib")
         }
         do throws(BackupFailure) {
             var parts = ""

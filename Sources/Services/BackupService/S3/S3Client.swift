@@ -96,7 +96,7 @@ final class S3Client {
                 "the credentials from \(credentials.credentials.origin) need ListBucket, GetObject, PutObject, DeleteObject and "
                     + "AbortMultipartUpload for bucket \"\(bucket)\""
             case "AuthorizationHeaderMalformed", "PermanentRedirect", "TemporaryRedirect", "IllegalLocationConstraintException":
-                "give the bucket's region with --s3-region, and no --s3-endpoint of another region"
+                "give the bucket's region with --s3-region, and do not use an --s3-endpoint in another region"
             case "SecondLevelDomainForbidden", "PathStyleDomainForbidden", "VirtualHostDomainRequired": "use --s3-addressing-style virtual"
             case "RequestTimeTooSkewed": "set the clock of this machine"
             case _ where reply.isTransient: "try again later, or allow more attempts with AWS_MAX_ATTEMPTS"

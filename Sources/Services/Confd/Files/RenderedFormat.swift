@@ -10,7 +10,7 @@ enum RenderedFormat: String, Sendable {
     /// The error names only a line, because a parser's own message may quote a value.
     func check(_ text: [UInt8]) throws(ConfdError) {
         guard let line = faultyLine(text) else { return }
-        throw ConfdError("the result is not valid \(rawValue.uppercased()) at line \(line); --keep-stage-file keeps it for a look")
+        throw ConfdError("the result is not valid \(rawValue.uppercased()) at line \(line); --keep-stage-file keeps it for inspection")
     }
 
     private func faultyLine(_ text: [UInt8]) -> Int? {

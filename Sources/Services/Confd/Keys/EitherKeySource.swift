@@ -70,7 +70,9 @@ final class EitherKeySource: KeySource {
     private func readNothing(_ done: @escaping Done) {
         v2.fetch(KeysPath("/")) { [self] outcome in
             guard (try? outcome.get())?.entries.isEmpty == true else { return done(Self.undecided("neither API has keys of the resources")) }
-            if !hasWarned { logger.warn("neither the v2 API nor the v3 API has keys of the resources; the first that has some will be used") }
+            if !hasWarned {
+                logger.warn("neither the v2 API nor the v3 API has keys for the resources; the first API that gets such keys will be used")
+            }
             hasWarned = true
             done(.success(KeysReading()))
         }

@@ -67,7 +67,7 @@ final class FileKeySource: KeySource {
                 if try add(file, at: root, to: &values) { filledNow.formUnion([file, root]) }
             }
             if let emptied = (wanted + [root]).first(where: { filled.contains($0) && !filledNow.contains($0) }) {
-                throw ConfdError("\(emptied) has become empty, and may be being written; for no keys, write {} into a file")
+                throw ConfdError("\(emptied) has become empty, perhaps because it is still being written; to define no keys, write {} into a file")
             }
             listed += all
             selected += wanted

@@ -92,7 +92,7 @@ final class ConfdService {
     private func loadAgain() {
         guard status == nil else { return }
         do throws(StartError) { try load() } catch {
-            logger.error("conf.d cannot be read, so the resources stay as they were", ["error": .error(error)])
+            logger.error("conf.d cannot be read, so the current resources are kept", ["error": .error(error)])
             scheduler.replace(scheduler.jobs.map { ($0.resource, $0.backend) })
         }
     }

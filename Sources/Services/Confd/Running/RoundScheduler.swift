@@ -216,7 +216,7 @@ final class RoundScheduler {
         // A command that stops this program would otherwise run again after every restart.
         guard !isStopped || !reload.isInherited else {
             for case (_, let marker?) in served { try? Files.remove(marker) }
-            return context.logger.warn("a reload that an earlier process had left was interrupted, and is not repeated again", ["dest": files])
+            return context.logger.warn("a reload left pending by an earlier process was interrupted; it will not be retried", ["dest": files])
         }
         let outlook = settings.followsOriginal ? "is not repeated" : "is still to be done"
         context.logger.error("the reload has failed, and \(outlook)", ["dest": files, "error": .error(failure)])

@@ -161,7 +161,7 @@ struct ConfdSettings: Sendable {
         let words = words.filter { $0 != "true" && !$0.isEmpty }
         guard let word = words.first else { return false }
         if let stray = BackendSettings.Kind(rawValue: word) == nil ? word : words.dropFirst().first {
-            let advice = stray == "false" ? "switch a flag off with --flag=false" : "an application goes behind --; see etcd-confd --help"
+            let advice = stray == "false" ? "switch a flag off with --flag=false" : "an application must come after --; see etcd-confd --help"
             throw UsageError("unknown command or backend \(GoText.quote(stray)); \(advice)", status: 2)
         }
         guard !flags.isSet("backend") || flags.text("backend") == word else { throw UsageError("two backends are named; give one", status: 2) }

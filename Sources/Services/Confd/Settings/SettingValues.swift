@@ -34,7 +34,7 @@ struct SettingValues {
             let (name, origin) = (ConfdFlags.name(ofKey: entry.key), entry.place(in: path))
             if let flag = known.first(where: { $0.name == name }) {
                 if isOriginalForm, !ConfdFlags.inOriginal.contains(name), !Self.fits(entry.value, flag.kind) {
-                    warnings.append("\(origin) is ignored, because its value is not one for -\(name)")
+                    warnings.append("\(origin) is ignored, because its value is not valid for -\(name)")
                     continue
                 }
                 let texts = try Self.texts(of: entry.value, flag.kind, origin)
@@ -98,7 +98,7 @@ extension TOMLTable {
     init(file path: String) throws(UsageError) {
         let text: [UInt8]
         do throws(FileError) { text = try Files.read(path, bytesMax: 1 << 20).array } catch {
-            throw UsageError(error.code == EFBIG ? "\(path) is larger than 1 MiB, and so is no file of settings" : error.description)
+            throw UsageError(error.code == EFBIG ? "\(path) is larger than 1 MiB, which is the limit for a configuration file" : error.description)
         }
         do throws(TOMLError) { self = try TOMLParser.parse(text) } catch {
             throw UsageError("\(path):\(error.line):\(error.column): \(error.message)")

@@ -111,7 +111,7 @@ package final class ClusterDesk: Sendable {
         do throws(GRPCStatus) { question = try Self.question(route, request) } catch { return done(Failure.answer(error.code, error.message)) }
         let token: String = request.token.string
         guard let inbox = startedInbox(), let queue = open.begin(token: token) else {
-            return done(Failure.answer(GRPCCode.resourceExhausted, "too many questions about the cluster are open: try again"))
+            return done(Failure.answer(GRPCCode.resourceExhausted, "too many cluster queries are in progress: try again"))
         }
         inbox.post(
             .question(question, token: token) { [open] answer in

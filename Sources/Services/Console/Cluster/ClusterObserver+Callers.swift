@@ -91,7 +91,7 @@ extension ClusterObserver {
     private func list(at address: MemberAddress, as caller: Caller, _ done: @escaping (GRPCStatus?) -> Void) {
         // The call would wait for the next attempt to connect.
         if let error = address.channel.connectionError {
-            let ofMember = "the console cannot call its own member (\(error)): if clients need certificates, give it one with --client-cert-file"
+            let ofMember = "the console cannot call its own member (\(error)): if clients need certificates, set one with --client-cert-file"
             return done(GRPCStatus(code: GRPCCode.unavailable, message: settings.member == nil ? "no member can be reached" : ofMember))
         }
         let status = Etcdserverpb.StatusRequest().encoded()

@@ -19,7 +19,9 @@ extension ClusterObserver {
 
     private static let sharedReportsMax = 8
 
-    static var noMember: PlainAnswer { Failure.answer(GRPCCode.unavailable, "no member answers: check the endpoints, and whether the members run") }
+    static var noMember: PlainAnswer {
+        Failure.answer(GRPCCode.unavailable, "no member answers: check the endpoints, and whether the members are running")
+    }
 
     /// Zero if there is none, or if it is not known.
     var leader: UInt64 {

@@ -22,7 +22,9 @@ extension ClusterObserver {
             return done(Failure.answer(GRPCCode.unavailable, GRPCError.noLeader.text))
         }
         guard let address = route(to: leader) else {
-            let advice = "only the leader can hand over, and it is out of reach from here: \(silence(of: member)). Open the console of \(member.name)"
+            let advice =
+                "only the leader can transfer leadership, and it is unreachable from here: "
+                + "\(silence(of: member)). Open the console of \(member.name)"
             return done(Failure.answer(GRPCCode.unavailable, advice))
         }
         let request = Etcdserverpb.MoveLeaderRequest.with { $0.targetID = target }
@@ -99,7 +101,7 @@ extension ClusterObserver {
                 continue
             }
             guard address.reading?.isOfficial != true else {
-                errors[member.id] = "the official etcd does not tell who watches"
+                errors[member.id] = "upstream etcd does not report which clients are watching"
                 continue
             }
             readPage("/debug/watches", at: address, as: caller) { result in

@@ -310,7 +310,9 @@ final class MemberDirectory: TimerHandler {
             isRefreshing = false
             guard let response = try? outcome.get() else { return }
             if response.status == 200, let list = try? ListedMembers(v2: response.body.span, isTLSDefault: isTLSDefault) { return use(list) }
-            if !hasWarnedOfLogin { logger.warn("the cluster lists its members only to users and has no v2 API, so new voters get no calls") }
+            if !hasWarnedOfLogin {
+                logger.warn("the cluster lists its members only to authenticated users and has no v2 API, so new voters get no calls")
+            }
             hasWarnedOfLogin = true
         }
     }
@@ -397,7 +399,8 @@ final class MemberDirectory: TimerHandler {
         let missing = source.client.endpoints.filter { endpoint in !members.contains { isSame($0.endpoint, endpoint) } }
         guard !missing.isEmpty, source.records == nil else { return }
         logger.warn(
-            "no member answers at the addresses that the cluster gives; trying the given ones too", ["endpoints": .strings(missing.map(\.text))])
+            "no member answers at the addresses that the cluster advertises; trying the configured endpoints too",
+            ["endpoints": .strings(missing.map(\.text))])
         replace(members.map(\.endpoint) + missing)
     }
 }

@@ -93,7 +93,8 @@ extension MemberSource {
         }
         guard !name.isEmpty else { return }
         throw StartError(
-            "cert has non empty Common Name (\(name)): \(certificate); members would take clients for that user. Give --cert a certificate without one"
+            "cert has non empty Common Name (\(name)): \(certificate); members would authenticate "
+                + "clients as that user. Give --cert a certificate without a Common Name"
         )
     }
 

@@ -39,7 +39,7 @@ final class CertificateUsers: GRPCClientCallHandler {
         do { return (try tokens.sign(user: user, revision: revision, passwordMark: JSONWebTokens.certificateMark), now + renewalInterval) } catch {
             if let leftOut = failures.admit(now: now) {
                 logger.error(
-                    "failed to sign a token for the user whom a certificate names",
+                    "failed to sign a token for a user who authenticated by certificate",
                     ["user": .string(user), "error": .string("\(error)"), "further-ones-not-logged": .int(leftOut)])
             }
             return (nil, now + .seconds(1))
@@ -65,7 +65,7 @@ final class CertificateUsers: GRPCClientCallHandler {
         question = nil
         guard !status.isOK, let leftOut = failures.admit(now: Clock.now) else { return }
         logger.warn(
-            "failed to ask for the revision of users and roles; clients that a certificate names may be refused",
+            "failed to fetch the revision of users and roles; clients that authenticate by certificate may be rejected",
             ["error": .string(status.message), "further-ones-not-logged": .int(leftOut)])
     }
 }

@@ -53,7 +53,7 @@ final class ProxyRegistration: TimerHandler, WatchReceiver {
         let request = Etcdserverpb.LeaseRevokeRequest.with { $0.id = ending }
         channel.unary(.leaseRevoke, request.encoded(), deadline: Clock.now + .seconds(1)) { [logger] outcome in
             if case .failure(let status) = outcome {
-                logger.warn("this proxy stays registered until its lease ends", ["error": .string(status.message)])
+                logger.warn("this proxy stays registered until its lease expires", ["error": .string(status.message)])
             }
             done()
         }
@@ -154,8 +154,8 @@ final class ProxyRegistration: TimerHandler, WatchReceiver {
             guard let pair = event.kv else { continue }
             if event.type == .delete { records[pair.key] = nil } else { take(pair) }
         }
-        if response.canceled { again(Self.listTag, "the registered proxies are not watched any more", response.cancelReason) }
+        if response.canceled { again(Self.listTag, "the registered proxies are no longer being watched", response.cancelReason) }
     }
 
-    func failed(_ error: ClientError) { again(Self.listTag, "the registered proxies are not watched any more", "\(error)") }
+    func failed(_ error: ClientError) { again(Self.listTag, "the registered proxies are no longer being watched", "\(error)") }
 }

@@ -8,10 +8,11 @@ struct RelayMetrics {
     let recoveredCalls: Counter
 
     init(_ registry: MetricsRegistry) {
-        cacheKeys = registry.gauge("etcd_grpc_proxy_cache_keys_total", help: "Answers to serializable reads that are kept now.")
+        cacheKeys = registry.gauge("etcd_grpc_proxy_cache_keys_total", help: "Responses to serializable reads that are currently cached.")
         cacheHits = registry.gauge("etcd_grpc_proxy_cache_hits_total", help: "Serializable reads that were answered from memory.")
-        cacheMisses = registry.gauge("etcd_grpc_proxy_cache_misses_total", help: "Serializable reads for which a member had to be asked.")
+        cacheMisses = registry.gauge("etcd_grpc_proxy_cache_misses_total", help: "Serializable reads that had to be forwarded to a member.")
         recoveredCalls = registry.counter(
-            "etcd_swift_proxy_calls_recovered_total", help: "Writes whose member was lost, and whose outcome another member has told.")
+            "etcd_swift_proxy_calls_recovered_total",
+            help: "Writes whose outcome was obtained from another member after the original member was lost.")
     }
 }

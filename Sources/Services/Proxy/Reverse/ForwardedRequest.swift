@@ -138,7 +138,7 @@ final class ForwardedRequest: HTTP1ClientHandler, TimerHandler {
         let wasSent = connection.hasSent
         proxy.metrics.lost(method, wasSent ? .noAnswer : .notSent)
         guard !wasSent || isRead else {
-            return refuse(502, "\(failure.reason); the request may have been carried out, and is not repeated")
+            return refuse(502, "\(failure.reason); the request may have been carried out, and is not retried")
         }
         // The member may have closed the connection because it was idle.
         if isOnKeptConnection, let endpoint, let next = proxy.connection(to: endpoint, isNew: true) { return begin(on: next, to: endpoint) }

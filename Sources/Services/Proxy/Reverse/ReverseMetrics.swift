@@ -19,20 +19,21 @@ struct ReverseMetrics {
     private static func label(_ method: String) -> (name: String, value: String) { ("method", methods.contains(method) ? method : "other") }
 
     func began(_ method: String) {
-        registry.counter("etcd_proxy_requests_total", help: "Plain requests of clients.", labels: [Self.label(method)]).add()
+        registry.counter("etcd_proxy_requests_total", help: "Plain HTTP requests received from clients.", labels: [Self.label(method)]).add()
     }
 
     func answered(_ method: String, status: Int, after time: Interval) {
         let labels = [Self.label(method), ("code", String(status))]
-        registry.counter("etcd_proxy_handled_total", help: "Plain requests that a member has answered, by its status.", labels: labels).add()
+        registry.counter("etcd_proxy_handled_total", help: "Plain HTTP requests that a member has answered, by response status.", labels: labels)
+            .add()
         registry.histogram(
-            "etcd_proxy_handling_duration_seconds", help: "Time until a member's answer to a plain request began.",
+            "etcd_proxy_handling_duration_seconds", help: "Time until a member began to respond to a plain HTTP request.",
             bounds: Histogram.exponential(start: 0.0005, factor: 2, count: 13), labels: [Self.label(method)]
         ).observe(time.seconds)
     }
 
     func lost(_ method: String, _ loss: Loss) {
         let labels = [Self.label(method), ("proxying_error", loss.rawValue)]
-        registry.counter("etcd_proxy_dropped_total", help: "Attempts to pass on a plain request that failed.", labels: labels).add()
+        registry.counter("etcd_proxy_dropped_total", help: "Failed attempts to forward a plain HTTP request.", labels: labels).add()
     }
 }

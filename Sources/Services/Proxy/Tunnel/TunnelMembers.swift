@@ -78,8 +78,8 @@ final class TunnelMembers: TimerHandler {
         guard let last = attempts.last else { return search() }
         if !hasWarned {
             logger.warn(
-                "no member answers the gateway's questions, so clients may reach a learner or a member without a leader; "
-                    + "if members demand a certificate, give the gateway --cert and --key", ["error": .string(last.unavailableText)])
+                "no member answers the gateway's status checks, so clients may reach a learner or a member without a "
+                    + "leader; if members require a certificate, give the gateway --cert and --key", ["error": .string(last.unavailableText)])
         }
         hasWarned = true
         endAttempts()
@@ -90,7 +90,7 @@ final class TunnelMembers: TimerHandler {
     private func adopt(_ channel: Channel, _ source: MemberSource, isTLS: Bool) {
         attempts.removeAll { $0 === channel }
         endAttempts()
-        if hasWarned { logger.info("the members answer the gateway's questions", ["tls": .bool(isTLS)]) }
+        if hasWarned { logger.info("the members answer the gateway's status checks", ["tls": .bool(isTLS)]) }
         let directory: MemberDirectory = MemberDirectory(channel, source, own, metrics: ProxyMetrics(), logger: logger)
         found = (directory, isTLS)
         directory.onState = { [unowned self] in tell() }

@@ -187,7 +187,7 @@ final class TunnelServer: EventHandler, TimerHandler {
     private func moveClients(_ now: Instant) {
         let moving: [Tunnel] = tunnels.values.filter { $0.shouldMove(now) }
         guard !moving.isEmpty else { return }
-        logger.info("closing connections to members that get no calls", ["connections": .int(Int64(moving.count))])
+        logger.info("closing connections to members that are being skipped", ["connections": .int(Int64(moving.count))])
         for tunnel in moving { tunnel.end(isBroken: true) }
     }
 

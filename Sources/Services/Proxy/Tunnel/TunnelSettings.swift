@@ -21,13 +21,13 @@ struct TunnelSettings: Sendable {
     init(_ flags: CommandFlags) throws(UsageError) {
         if let flag = ["enable-ui", "ui-read-only"].first(where: { flags.bool($0) }) {
             throw UsageError(
-                "--\(flag): the gateway passes on connections without looking into them, and has no console of its own. Give the flag to the members, "
-                    + "or use etcd-proxy grpc")
+                "--\(flag): the gateway forwards connections without inspecting them, and has no console "
+                    + "of its own. Give the flag to the members, or use etcd-proxy grpc")
         }
         if let flag = ["cors", "host-whitelist"].first(where: flags.isSet) {
             throw UsageError(
-                "--\(flag): the gateway passes on connections without looking into them, so the members decide. Give the flag to them, "
-                    + "or use etcd-proxy grpc")
+                "--\(flag): the gateway forwards connections without inspecting them, so the "
+                    + "members decide. Give the flag to them, or use etcd-proxy grpc")
         }
         let address = flags.text("listen-addr")
         do throws(TransportURLError) { listenURL = try TransportURL("http://" + address) } catch {

@@ -8,10 +8,11 @@ final class WatchMetrics {
 
     init(_ registry: MetricsRegistry) {
         sharedWatchers = registry.gauge(
-            "etcd_grpc_proxy_watchers_coalescing_total", help: "Watches of clients beyond the first on each watch at a member.")
+            "etcd_grpc_proxy_watchers_coalescing_total",
+            help: "Client watches that share a watch on a member, excluding the first client watch of each group.")
         sharedEvents = registry.counter(
             "etcd_grpc_proxy_events_coalescing_total", help: "Events that members did not have to send because watches share them.")
-        feeds = registry.gauge("etcd_swift_proxy_member_watches", help: "Watches that the proxy has at members.")
+        feeds = registry.gauge("etcd_swift_proxy_member_watches", help: "Watches that the proxy has open on members.")
     }
 
     func update(_ watches: borrowing SharedWatches) {

@@ -13,9 +13,9 @@ struct AdminContext {
         .string("founders", "the initial members, as in --initial-cluster: name=URL,..."),
         .string("joiners", "members that may be added later: name=URL,..."),
         .string("data-dirs", "folder that holds the data directory of each member, under the member's name"),
-        .string("owner", "user:group, as numbers, who gets restored files if no member has data that tells"),
-        .bool("no-wal-dir", "no member has its log outside its data directory, so that one without a log has lost it"),
-        .duration("wait", default: "1m0s", "how long to wait for the cluster to take a change, and for members to stop"),
+        .string("owner", "numeric user:group that owns restored files if the owner cannot be inferred from any member's data"),
+        .bool("no-wal-dir", "confirm that no member has its log outside its data directory, so a missing log is treated as lost"),
+        .duration("wait", default: "1m0s", "how long to wait for the cluster to accept a change, and for members to stop"),
     ]
 
     let command: CommandContext
@@ -32,7 +32,7 @@ struct AdminContext {
         } catch { throw .arguments(error.message) }
         let names = (founders + joiners).map(\.name)
         if let bad = names.first(where: { name in ["", ".", ".."].contains(name) || name.contains("/") || names.count { $0 == name } > 1 }) {
-            throw .arguments("--founders and --joiners: \(GoText.quote(bad)) is there twice, or cannot be the name of a folder")
+            throw .arguments("--founders and --joiners: \(GoText.quote(bad)) appears twice, or cannot be the name of a folder")
         }
     }
 
@@ -65,8 +65,8 @@ struct AdminContext {
         guard (try? Files.kind(path)) != .file else { return }
         throw ExitError(
             ExitError.Status.error,
-            "there is no file \(GoText.quote(path)). With Docker Compose, one folder is mounted: ETCD_SNAPSHOT_FOLDER, or the current one, or "
-                + "without a PWD (sudo, Windows) the root of the repository. Name the file relative to that")
+            "there is no file \(GoText.quote(path)). With Docker Compose, one folder is mounted: ETCD_SNAPSHOT_FOLDER, or the current one, "
+                + "or without a PWD (sudo, Windows) the root of the repository. Give the path relative to that folder")
     }
 
     /// Runs a command that replaces data. `replace` returns the members to wait for, so that the user's next command finds them.

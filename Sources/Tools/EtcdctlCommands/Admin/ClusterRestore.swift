@@ -6,21 +6,26 @@ import Offline
 
 /// `etcd-admin restore`: all members go back to a snapshot. It needs no member to run.
 enum ClusterRestore {
-    static let skipHashCheck = CommandFlag.bool("skip-hash-check", "take a file without a checksum, such as upstream etcd's copied database")
+    static let skipHashCheck = CommandFlag.bool("skip-hash-check", "accept a file without a checksum, such as a database copied from upstream etcd")
 
     static var command: Command {
         Command(
             "restore <snapshot>", "Give all members the data of a snapshot",
             text: """
-                Builds each member's new data beside the old. Then it asks the members that run to stop, and puts the new data in place.
-                The old data is kept, for put-back. Members that are started again automatically come back by themselves.
-                An added member that runs becomes a learner of the restored cluster; one that does not is left without data.
-                After the loss of a majority, give the data directory of a stopped member in place of the snapshot, and --with-uncommitted.
+                Builds each member's new data alongside its old data, asks the running members to stop, and moves the new data into
+                place. The old data is kept for put-back. Members that are restarted automatically need no further action.
+
+                An added member that is running becomes a learner of the restored cluster. An added member that is stopped is left
+                without data.
+
+                After the loss of a majority, pass the data directory of a stopped member in place of the snapshot, and add
+                --with-uncommitted.
                 """,
             examples: "etcd-admin --founders m1=http://127.0.0.1:2380 --data-dirs /var/lib/etcd restore backup.db",
             flags: [
-                .string("initial-cluster-token", "token of the cluster; by default what the members' variables say, or etcd-cluster"),
-                .int("bump-revision", "add this to the revision and mark the earlier ones as compacted, so that watchers list anew"), skipHashCheck,
+                .string("initial-cluster-token", "cluster token; defaults to the token in the members' environment variables, or etcd-cluster"),
+                .int("bump-revision", "add this to the revision and mark earlier revisions as compacted, so that watchers list their keys again"),
+                skipHashCheck,
                 UnpackedFile.identityFlag, StoredFiles.uncommittedFlag,
             ]
         ) { invocation throws(ExitError) in
@@ -53,7 +58,8 @@ enum ClusterRestore {
             Terminal.print(
                 hadData
                     ? KeptCommands.advice(kept)
-                    : "No member had data here, so this is a new cluster. One that runs elsewhere, as from another compose file, is unchanged\n")
+                    : "No member had data here, so this is a new cluster. A cluster that runs "
+                        + "elsewhere, as from another compose file, is unchanged\n")
             return admin.returningMajority(replacement)
         }
     }

@@ -9,8 +9,8 @@ import Offline
 enum LearnerCommands {
     static var add: Command {
         Command(
-            "add-learner <name>", "Announce a member of --joiners to the cluster, as a learner",
-            text: "A member that waits with --join-when-added then joins by itself. Start any other afterwards.",
+            "add-learner <name>", "Add a member listed in --joiners to the cluster, as a learner",
+            text: "A member that waits with --join-when-added then joins automatically. Start any other member afterwards.",
             examples: "etcd-admin --joiners m4=http://10.0.0.4:2380 add-learner m4"
         ) { invocation throws(ExitError) in
             let admin = try AdminContext(invocation)
@@ -29,7 +29,7 @@ enum LearnerCommands {
 
     static var promote: Command {
         Command(
-            "promote <name>", "Give a learner its vote, as soon as it has caught up", examples: "etcd-admin promote m4"
+            "promote <name>", "Promote a learner to a voter as soon as it has caught up", examples: "etcd-admin promote m4"
         ) { invocation throws(ExitError) in
             let admin = try AdminContext(invocation)
             let name = try admin.argument("the learner")
@@ -42,7 +42,8 @@ enum LearnerCommands {
                 return MemberCommand.sentence(listed.id, "promoted in", try client.memberPromote(listed.id).header)
             }
             guard let sentence else {
-                throw ExitError(ExitError.Status.error, "there is no learner \(GoText.quote(name)); add-learner announces one, which is then started")
+                throw ExitError(
+                    ExitError.Status.error, "there is no learner \(GoText.quote(name)); add-learner adds a learner, which must then be started")
             }
             Terminal.print(sentence)
         }

@@ -14,9 +14,10 @@ struct MemberRestore {
         Command(
             "restore-member <name> [snapshot]", "Rebuild one member from a snapshot, while the others serve",
             text: """
-                The member is stopped, and its data directory is built offline. It comes back under a new id, and the leader sends it what was
-                written after the snapshot; without a snapshot, everything. No key goes back in time: that is what restore does.
-                The other members must be a majority. The old data is kept.
+                Stops the member and rebuilds its data directory offline. The member rejoins with a new member ID, and the leader sends
+                it what was written after the snapshot. Without a snapshot, the leader sends all data.
+
+                Unlike restore, this command does not revert any key. The other members must form a majority. The old data is kept.
                 """,
             examples: "etcd-admin restore-member m2 backup.db", flags: [ClusterRestore.skipHashCheck, UnpackedFile.identityFlag]
         ) { invocation throws(ExitError) in
@@ -51,7 +52,7 @@ struct MemberRestore {
             return try replacement.commit()
         }
         Terminal.print("Restored \(member.name) as member \(GoText.hex(id)); \(source)\nIts earlier data is kept as \(kept)\n")
-        if isLearner, list.find(member) == nil { Terminal.print("It is a learner: `promote \(member.name)` gives it a vote\n") }
+        if isLearner, list.find(member) == nil { Terminal.print("It is a learner: `promote \(member.name)` makes it a voter\n") }
         return replacement.returning
     }
 

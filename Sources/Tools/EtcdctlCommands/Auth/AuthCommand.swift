@@ -12,8 +12,8 @@ enum AuthCommand {
         Command(
             "enable", "Require a user with permissions for every request",
             text: """
-                A user called root must exist. It gets the role root, which permits everything, if it does not have that role yet.
-                From then on each command needs --user, or a client certificate whose common name is a user's.
+                A user called root must exist. That user is granted the role root, which permits everything, if it does not have the
+                role yet. Afterwards, every command needs --user, or a client certificate whose common name is a user name.
                 """,
             examples: """
                 etcdctl user add root
@@ -44,7 +44,8 @@ enum AuthCommand {
     }
 
     private static var disable: Command {
-        Command("disable", "Serve every request again, whoever sends it", text: "Users and roles are kept.") { invocation throws(ExitError) in
+        Command("disable", "Disable authentication, and serve requests from any client", text: "Users and roles are kept.") {
+            invocation throws(ExitError) in
             let context = CommandContext(invocation)
             guard context.arguments.isEmpty else { throw .arguments("auth disable command does not accept any arguments") }
             let client = try context.client()

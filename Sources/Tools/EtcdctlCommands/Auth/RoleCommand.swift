@@ -6,7 +6,7 @@ import EtcdWire
 enum RoleCommand {
     static var command: Command {
         Command(
-            "role <subcommand>", "Roles: what their users may read and write",
+            "role <subcommand>", "Manage roles, which define what users may read and write",
             children: [add, delete, get, list, RolePermission.grant, RolePermission.revoke])
     }
 

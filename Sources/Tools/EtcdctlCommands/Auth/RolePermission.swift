@@ -9,8 +9,8 @@ enum RolePermission {
         Command(
             "grant-permission [options] <role name> <permission type> <key> [endkey]", "Permit a role to read or write keys",
             text: """
-                The permission type is read, write or readwrite. With endkey: all keys from <key> up to endkey, which is not among them.
-                It takes effect at once, also for users that have signed in before.
+                The permission type is read, write or readwrite. With endkey, the permission covers all keys from <key> up to, but not
+                including, endkey. It takes effect immediately, even for users that are already logged in.
                 """,
             examples: """
                 etcdctl --user root role grant-permission reader read --prefix /services/
@@ -34,7 +34,7 @@ enum RolePermission {
     static var revoke: Command {
         Command(
             "revoke-permission <role name> <key> [endkey]", "Take a permission from a role",
-            text: "Names the same range as when it was granted; a part of a range cannot be taken away.",
+            text: "Specify the same range that was granted; a part of a range cannot be revoked.",
             examples: "etcdctl --user root role revoke-permission reader --prefix /services/", flags: flags("revoke")
         ) { invocation throws(ExitError) in
             let context = CommandContext(invocation)
@@ -51,7 +51,7 @@ enum RolePermission {
     }
 
     private static func flags(_ what: String) -> [CommandFlag] {
-        [.bool("prefix", "\(what) all keys that begin with <key>"), .bool("from-key", "\(what) <key> and all keys behind it")]
+        [.bool("prefix", "\(what) all keys that begin with <key>"), .bool("from-key", "\(what) <key> and all keys after it")]
     }
 
     private static func kind(_ text: String) throws(ExitError) -> Authpb.Permission.Kind {

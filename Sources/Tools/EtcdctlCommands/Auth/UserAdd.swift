@@ -9,8 +9,8 @@ enum UserAdd {
         Command(
             "add <user name or user:password> [options]", "Add a user",
             text: """
-                Asks for the password, unless it is given with the name or as a flag, where other users of this machine may see it.
-                The new user may do nothing until it is granted a role.
+                Prompts for the password, unless it is given with the name or as a flag, where other users of this machine may see it.
+                The new user has no permissions until it is granted a role.
                 """,
             examples: """
                 etcdctl user add alice
@@ -19,7 +19,7 @@ enum UserAdd {
             flags: [
                 .bool("interactive", default: true, "ask for the password twice; with false, read it once from standard input"),
                 .string("new-user-password", "the new user's password"),
-                .bool("no-password", "the user signs in by a client certificate with its name as common name, never with a password"),
+                .bool("no-password", "the user has no password, and authenticates with a client certificate whose common name is the user name"),
             ]
         ) { invocation throws(ExitError) in
             let context = CommandContext(invocation)

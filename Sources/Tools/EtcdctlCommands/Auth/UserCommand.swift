@@ -6,7 +6,7 @@ import EtcdWire
 enum UserCommand {
     static var command: Command {
         Command(
-            "user <subcommand>", "The users that may sign in",
+            "user <subcommand>", "The users that may log in",
             children: [UserAdd.command, delete, get, list, UserAdd.passwd, grantRole, revokeRole])
     }
 

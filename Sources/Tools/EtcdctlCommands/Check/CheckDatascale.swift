@@ -14,10 +14,10 @@ enum CheckDatascale {
 
     static var command: Command {
         Command(
-            "datascale [options]", "Store many keys, and see how much memory a member takes for them",
+            "datascale [options]", "Store many keys, and measure how much memory a member uses for them",
             text: """
-                Stores 10,000 (s), 100,000 (m), 1,000,000 (l) or 3,000,000 (xl) values of 1 KiB, and deletes them in the end.
-                The first endpoint is measured, by its /metrics.
+                Stores 10,000 (s), 100,000 (m), 1,000,000 (l) or 3,000,000 (xl) values of 1 KiB, and deletes them afterwards.
+                Measurements come from /metrics on the first endpoint.
                 """, examples: "etcdctl check datascale --load=s", flags: CheckSteps.flags(prefix: "/etcdctl-check-datascale/")
         ) { invocation throws(ExitError) in
             let context = CommandContext(invocation)

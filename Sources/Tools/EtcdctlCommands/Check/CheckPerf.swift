@@ -13,10 +13,10 @@ enum CheckPerf {
 
     static var command: Command {
         Command(
-            "perf [options]", "Write for a minute, and judge how fast it was",
+            "perf [options]", "Write for a minute, and evaluate the performance",
             text: """
-                Writes 150 (s), 1000 (m), 8000 (l) or 15000 (xl) values of 1 KiB in a second, and deletes them in the end.
-                Other clients of the cluster feel it.
+                Writes 150 (s), 1000 (m), 8000 (l) or 15000 (xl) values of 1 KiB per second, and deletes them afterwards. The load
+                affects other clients of the cluster.
                 """, examples: "etcdctl check perf --load=m", flags: CheckSteps.flags(prefix: "/etcdctl-check-perf/")
         ) { invocation throws(ExitError) in
             let context = CommandContext(invocation)

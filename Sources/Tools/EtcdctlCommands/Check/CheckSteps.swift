@@ -8,9 +8,9 @@ enum CheckSteps {
     static func flags(prefix: String) -> [CommandFlag] {
         [
             .string("load", default: "s", "how much: s, m, l or xl"),
-            .string("prefix", default: prefix, "what the keys begin with; there must be none yet"),
-            .bool("auto-compact", "forget the history afterwards, as `etcdctl compaction` does"),
-            .bool("auto-defrag", "give the room back to the disk afterwards, as `etcdctl defrag` does"),
+            .string("prefix", default: prefix, "prefix of the test keys; no existing key may have it"),
+            .bool("auto-compact", "discard the revision history afterwards, as `etcdctl compaction` does"),
+            .bool("auto-defrag", "release the disk space afterwards, as `etcdctl defrag` does"),
         ]
     }
 

@@ -6,7 +6,7 @@ import EtcdWire
 enum AlarmCommand {
     static var command: Command {
         Command(
-            "alarm <subcommand>", "Alarms, under which the cluster refuses writes",
+            "alarm <subcommand>", "Manage alarms; while an alarm is active, the cluster refuses writes",
             children: [
                 Command("list", "List the alarms that are raised") { invocation throws(ExitError) in
                     let context = CommandContext(invocation)
@@ -17,8 +17,9 @@ enum AlarmCommand {
                 Command(
                     "disarm", "Clear all alarms",
                     text: """
-                        Remove the cause first, or the alarm comes back. NOSPACE: compact, defragment, free the disk or raise the quota.
-                        CORRUPT: replace the member whose data differ.
+                        Fix the cause first, or the alarm is raised again.
+                        For NOSPACE, compact, defragment, free disk space or raise the quota. For CORRUPT, replace the member whose data
+                        differs.
                         """
                 ) { invocation throws(ExitError) in
                     let context = CommandContext(invocation)

@@ -8,9 +8,9 @@ enum ClusterStatus {
         Command(
             "status", "Show the health of each member, and how many voters may still fail",
             text: """
-                Asks the endpoints and the client URLs of all members, and waits 2s for each answer, or --command-timeout if that is given.
-                A voter is healthy if it answers a linearizable read and reports no alarm and no stalled disk. The health of a member that
-                does not answer is unknown, and it does not count. Without a quorum the exit status is 1.
+                Queries the endpoints and the client URLs of all members, and waits 2s for each response, or --command-timeout if it is
+                set. A voter is healthy if it answers a linearizable read and reports no alarm and no stalled disk. The health of a
+                member that does not answer is unknown, so it is not counted as healthy. Without a quorum, the exit status is 1.
                 """,
             examples: """
                 etcdctl cluster status
@@ -33,7 +33,7 @@ enum ClusterStatus {
     static func summary(_ health: ClusterHealth) -> String {
         let count = "\(health.voters(.healthy)) of \(health.voters.count) voters are healthy, and a quorum needs \(health.quorum)"
         let unknown = health.voters(.unknown)
-        let doubt = unknown == 0 ? "" : " Not counted: \(unknown) of unknown health, down or out of reach from here."
+        let doubt = unknown == 0 ? "" : " Not counted: \(unknown) of unknown health, down or unreachable from here."
         guard health.hasQuorum else { return "No quorum: \(count).\(doubt)" }
         return "\(count): \(health.mayFail == 0 ? "none" : String(health.mayFail)) may fail.\(doubt)"
     }

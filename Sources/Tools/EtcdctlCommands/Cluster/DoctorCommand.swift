@@ -9,23 +9,23 @@ import EtcdWire
 enum DoctorCommand {
     static var command: Command {
         Command(
-            "doctor", "Find what is wrong with a cluster, and say how to cure it",
+            "doctor", "Diagnose problems in a cluster, and suggest fixes",
             text: """
-                Finds all members from one endpoint, and checks the quorum, disks, links, lag, space, hashes, certificates, watchers, clocks,
-                versions and access. It changes no data and shows no values. It names the checks that it could not make.
-                The exit status is 0 without a finding, 1 with one, and 2 if the cluster could not be examined.
+                Finds all members from one endpoint, and checks the quorum, disks, links, lag, space, hashes, certificates, watchers,
+                clocks, versions and access. It changes no data and shows no values. It lists the checks that it could not run.
+                The exit status is 0 if there are no findings, 1 if there are any, and 2 if the cluster could not be examined.
                 """,
             examples: """
                 etcdctl doctor
                 etcdctl doctor --ignore=open-cluster,mixed-versions -w json
                 """,
             flags: [
-                .duration("observe", default: "5s", "how long to observe the members; in doubt, up to --command-timeout longer"),
+                .duration("observe", default: "5s", "how long to observe the members; extended by up to --command-timeout if a result is in doubt"),
                 .string("ignore", "names of findings to leave out, separated by commas"),
-                .duration("slow-disk", default: "25ms", "time of a sync above which a disk is slow"),
-                .duration("slow-link", default: "100ms", "round trip between two members above which their link is slow"),
-                .int("certificate-days", default: 14, "report certificates that expire within so many days"),
-                .int("max-watchers", default: 10_000, "watchers on one member that count as a leak"),
+                .duration("slow-disk", default: "25ms", "sync latency above which a disk is slow enough to report"),
+                .duration("slow-link", default: "100ms", "round trip time between two members above which their link is reported as slow"),
+                .int("certificate-days", default: 14, "report certificates that expire within this many days"),
+                .int("max-watchers", default: 10_000, "number of watchers on one member that is reported as a leak"),
             ]
         ) { invocation throws(ExitError) in try run(CommandContext(invocation)) }
     }
@@ -79,7 +79,7 @@ enum DoctorCommand {
         try list.split { $0 == "," || $0 == " " }.map { word throws(ExitError) in
             if let name = Finding.Name(rawValue: String(word)) { return name }
             let names = Finding.Name.allCases.map(\.rawValue).joined(separator: ", ")
-            throw .arguments("--ignore has \(GoText.quote(String(word))), which is no finding; the names are \(names)")
+            throw .arguments("--ignore has \(GoText.quote(String(word))), which is not a known finding; the names are \(names)")
         }
     }
 }

@@ -8,15 +8,17 @@ enum DowngradeCommand {
         Command(
             "downgrade <TARGET_VERSION>", "Prepare the cluster for members of an earlier release",
             text: """
-                A cluster takes no member of a release below its own version. These commands lower that version by one, such as from 3.6 to 3.5.
-                Take a snapshot first. Then: validate, enable, replace one member after the other, and look at the versions with
-                `etcdctl endpoint status`. It is done when all members have the target version.
+                A cluster rejects members whose release is older than the cluster version. These commands lower the cluster version by
+                one minor release, for example from 3.6 to 3.5.
+
+                Take a snapshot first. Then run validate and enable, replace the members one at a time, and check their versions with
+                `etcdctl endpoint status`. The downgrade is complete when all members have the target version.
                 """, children: [validate, enable, cancel])
     }
 
     private static var validate: Command {
         Command(
-            "validate <TARGET_VERSION>", "Ask whether the cluster can go back to a version, and change nothing",
+            "validate <TARGET_VERSION>", "Check whether the cluster can be downgraded to a version, without changing anything",
             examples: "etcdctl downgrade validate 3.5"
         ) { invocation throws(ExitError) in try run(invocation, .validate, "validate") }
     }
@@ -29,7 +31,7 @@ enum DowngradeCommand {
     }
 
     private static var cancel: Command {
-        Command("cancel", "Go on with the version that the members' releases allow") { invocation throws(ExitError) in
+        Command("cancel", "Cancel the downgrade, and use the version that the members' releases allow") { invocation throws(ExitError) in
             try run(invocation, .cancel, "cancel")
         }
     }

@@ -7,7 +7,7 @@ enum EndpointCommand {
     static var command: Command {
         Command(
             "endpoint <subcommand>", "Ask each endpoint how it is",
-            persistentFlags: [.bool("cluster", "ask all members of the cluster")],
+            persistentFlags: [.bool("cluster", "query all members of the cluster")],
             children: [EndpointHealth.command, EndpointStatus.command, EndpointHashKV.command])
     }
 }

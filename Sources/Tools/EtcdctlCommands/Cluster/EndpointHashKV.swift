@@ -9,7 +9,7 @@ enum EndpointHashKV {
             "hashkv", "Compare the members' data by a hash of it",
             text: "Members with the same hash for the same revision hold the same data. While clients write, compare at a fixed --rev.",
             examples: "etcdctl endpoint hashkv --cluster --rev=1500",
-            persistentFlags: [.int("rev", "leave out what is newer than this revision (0: nothing)")]
+            persistentFlags: [.int("rev", "hash only up to this revision (0: the latest)")]
         ) { invocation throws(ExitError) in
             let context = CommandContext(invocation, inherited: ["cluster"])
             let client = try context.client()

@@ -10,12 +10,13 @@ enum EndpointHealth {
         Command(
             "health", "Check that each endpoint can serve",
             text: """
-                Each has to answer a read that needs a quorum, and must know of no alarm. With --cluster every member must have started.
-                Otherwise the exit status is 1.
+                Each endpoint must answer a read that needs a quorum, and must report no alarm. With --cluster, every member must also
+                have started. Otherwise the exit status is 1.
                 """,
             examples: "etcdctl endpoint health --cluster",
             flags: [
-                .bool("skip-unstarted", "a member that was added and has not started is no failure, as in upstream etcd; also ETCDCTL_SKIP_UNSTARTED")
+                .bool(
+                    "skip-unstarted", "do not fail for a member that was added and has not started, as in upstream etcd; also ETCDCTL_SKIP_UNSTARTED")
             ]
         ) { invocation throws(ExitError) in
             let context = CommandContext(invocation, inherited: ["cluster", "skip-unstarted"])

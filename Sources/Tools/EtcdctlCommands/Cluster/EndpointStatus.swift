@@ -6,10 +6,10 @@ import EtcdWire
 enum EndpointStatus {
     static var command: Command {
         Command(
-            "status", "Show version, size and place in the log of each endpoint",
+            "status", "Show the version, database size and log position of each endpoint",
             text: """
-                In simple format, a line has: endpoint, member id, version, size of the database, whether it leads, whether it is a learner,
-                term, index of the last committed and of the last applied entry, errors.
+                In simple format, each line shows: endpoint, member ID, version, size of the database, whether the member is the leader,
+                whether it is a learner, term, last committed index, last applied index, errors.
                 ETCDCTL_OUTPUT_VERSION=3.6 or 3.7 selects the columns of those releases.
                 """, examples: "etcdctl endpoint status --cluster -w table"
         ) { invocation throws(ExitError) in

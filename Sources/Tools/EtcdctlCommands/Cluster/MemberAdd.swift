@@ -6,16 +6,16 @@ import EtcdWire
 enum MemberAdd {
     static var command: Command {
         Command(
-            "add <memberName> [options]", "Announce a new member to the cluster, before it is started",
+            "add <memberName> [options]", "Add a new member to the cluster, before it is started",
             text: """
-                Prints the settings with which the new member has to be started, with an empty data directory.
-                Add one member at a time, and start it before the next. Safest is a learner: the cluster does not depend on it until it is
-                promoted.
+                Prints the settings for the new member. Start it with these settings and with an empty data directory. Add one member at
+                a time, and start it before adding the next. The safest choice is a learner, because the cluster does not depend on a
+                learner until it is promoted.
                 """,
             examples: "etcdctl member add m4 --learner --peer-urls=http://10.0.0.4:2380",
             flags: [
-                .string("peer-urls", "where the other members reach it; several are separated by commas"),
-                .bool("learner", "it gets the data, and has no vote until it is promoted"),
+                .string("peer-urls", "URLs at which the other members reach the new member, separated by commas"),
+                .bool("learner", "add a learner, which receives the data but does not vote until it is promoted"),
             ]
         ) { invocation throws(ExitError) in
             let context = CommandContext(invocation)

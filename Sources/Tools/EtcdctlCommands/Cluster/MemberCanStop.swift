@@ -7,8 +7,9 @@ enum MemberCanStop {
         Command(
             "can-stop <memberID or name>", "Ask whether a member may be stopped now",
             text: """
-                The exit status is 0 if a quorum of healthy voters is left without the member, as `etcdctl cluster status` judges them. It is 1
-                if not, or if that cannot be established. Nothing is reserved: ask, stop and start one member at a time.
+                The exit status is 0 if a quorum of healthy voters remains without the member, using the same health checks as `etcdctl
+                cluster status`. It is 1 if no quorum remains, or if this cannot be determined. The command takes no lock, so check,
+                stop and start one member at a time.
                 """,
             examples: "etcdctl member can-stop 8211f1d0f64f3269 && systemctl restart etcd"
         ) { invocation throws(ExitError) in
@@ -33,7 +34,7 @@ enum MemberCanStop {
         guard let member = found.first else {
             throw .arguments("no member has the ID or name \(GoText.quote(text)); the members are \(list(health.members))")
         }
-        guard found.count == 1 else { throw .arguments("\(GoText.quote(text)) fits several members: \(list(found)); give the ID") }
+        guard found.count == 1 else { throw .arguments("\(GoText.quote(text)) matches several members: \(list(found)); give the ID") }
         return member
     }
 

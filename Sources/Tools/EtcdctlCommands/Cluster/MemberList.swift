@@ -7,9 +7,11 @@ enum MemberList {
     static var command: Command {
         Command(
             "list", "List the members with their addresses",
-            text: "In simple format, a line has: id, status, name, peer URLs, client URLs, whether it is a learner.",
+            text: "In simple format, each line shows: ID, status, name, peer URLs, client URLs, whether it is a learner.",
             examples: "etcdctl member list -w table",
-            flags: [.string("consistency", default: "l", "l: as the leader knows them; s: as this member does, also without a quorum")]
+            flags: [
+                .string("consistency", default: "l", "l: linearizable, the leader's list; s: serializable, this member's list, even without a quorum")
+            ]
         ) { invocation throws(ExitError) in
             let context = CommandContext(invocation)
             let consistency = context.text("consistency")

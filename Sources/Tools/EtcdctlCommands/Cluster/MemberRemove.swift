@@ -7,8 +7,8 @@ enum MemberRemove {
         Command(
             "remove <memberID>", "Take a member out of the cluster",
             text: """
-                Its process ends by itself. It can come back only as a new member: with `etcdctl member add` and an empty data directory.
-                A removal that would leave the cluster without a quorum is refused.
+                The removed member exits automatically. It can rejoin only as a new member, with `etcdctl member add` and an empty data
+                directory. A removal that would leave the cluster without a quorum is rejected.
                 """, examples: "etcdctl member remove 8211f1d0f64f3269"
         ) { invocation throws(ExitError) in
             let context = CommandContext(invocation)

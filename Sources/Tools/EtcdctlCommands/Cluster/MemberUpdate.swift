@@ -5,10 +5,10 @@ import EtcdWire
 enum MemberUpdate {
     static var command: Command {
         Command(
-            "update <memberID> [options]", "Change the addresses at which the others reach a member",
-            text: "Then start the member again, so that it listens there.",
+            "update <memberID> [options]", "Change a member's peer URLs",
+            text: "Then restart the member, so that it listens on the new URLs.",
             examples: "etcdctl member update 8211f1d0f64f3269 --peer-urls=http://10.0.0.9:2380",
-            flags: [.string("peer-urls", "its new addresses, all of them, separated by commas")]
+            flags: [.string("peer-urls", "complete list of the member's new peer URLs, separated by commas")]
         ) { invocation throws(ExitError) in
             let context = CommandContext(invocation)
             guard context.arguments.count == 1 else { throw .arguments("member ID is not provided") }

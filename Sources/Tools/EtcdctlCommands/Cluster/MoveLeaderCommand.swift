@@ -7,7 +7,7 @@ enum MoveLeaderCommand {
     static var command: Command {
         Command(
             "move-leader <memberID>", "Have another member lead",
-            text: "The present leader must be among the endpoints.",
+            text: "The current leader must be among the endpoints.",
             examples: "etcdctl --endpoints=10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379 move-leader 8211f1d0f64f3269"
         ) { invocation throws(ExitError) in
             let context = CommandContext(invocation)

@@ -9,19 +9,21 @@ import EtcdWire
 enum TimelineCommand {
     static var command: Command {
         Command(
-            "timeline", "Show what has happened in the cluster lately",
+            "timeline", "Show recent events in the cluster",
             text: """
-                Prints elections and their causes, members that came and went, alarms, compactions, slow or stalled disks and slow requests,
-                the oldest first, in UTC. Each member keeps the last 100 events of each kind in its memory. The command asks all members, also
-                without a quorum, and names those that told nothing. With authentication, it needs a login to find them, or else all of them
-                in --endpoints. Keys and addresses are shown only to a user with the role root.
+                Prints elections and their causes, members that came and went, alarms, compactions, slow or stalled disks and slow
+                requests, oldest first, in UTC. Each member keeps the last 100 events of each kind in memory. The command queries all
+                members, even without a quorum, and lists the members that returned no timeline.
+
+                If authentication is enabled, log in so that the command can find the members, or list all of them in --endpoints. Keys
+                and addresses are shown only to a user with the role root.
                 """,
             examples: """
                 etcdctl timeline
                 etcdctl timeline --since=1h --kind=election,disk -w json
                 """,
             flags: [
-                .duration("since", default: "0s", "show only what happened within this time; 0: all that the members keep"),
+                .duration("since", default: "0s", "show only events no older than this; 0: all events that the members keep"),
                 .string("kind", "show only these kinds of event, separated by commas: \(kindNames)"),
             ]
         ) { invocation throws(ExitError) in try run(CommandContext(invocation)) }
@@ -45,7 +47,7 @@ enum TimelineCommand {
     private static func kinds(_ list: String) throws(ExitError) -> [TimelineEvent.Kind] {
         try list.split { $0 == "," || $0 == " " }.map { word throws(ExitError) in
             if let kind = TimelineEvent.Kind(rawValue: String(word)) { return kind }
-            throw .arguments("--kind has \(GoText.quote(String(word))), which is no kind of event; the kinds are \(kindNames)")
+            throw .arguments("--kind has \(GoText.quote(String(word))), which is not a kind of event; the kinds are \(kindNames)")
         }
     }
 

@@ -40,7 +40,9 @@ struct TimelineSurvey {
         }
         if case .failure(let error) = list {
             let cure: String = token == nil ? "log in with --user, or give all members in --endpoints" : "give all members in --endpoints"
-            Terminal.warn("only the given endpoints were asked, and members have no names, because none lists them (\(error.message)): \(cure)")
+            Terminal.warn(
+                "only the given endpoints were asked, and members have no names, because no "
+                    + "endpoint returned the member list (\(error.message)): \(cure)")
             for endpoint in given {
                 if case .success(let one)? = answers[endpoint] {
                     Terminal.warn("\(TimelineEvent.member(one.member)) is at \(endpoint)")
@@ -67,7 +69,7 @@ struct TimelineSurvey {
         guard let failure else { return login.token }
         let error = ClientError(status: failure)
         if error.isRefusedLogin { throw error.exit }
-        Terminal.warn("going on without a login, which needs a quorum: \(error.message)")
+        Terminal.warn("continuing without a login, which needs a quorum: \(error.message)")
         return nil
     }
 

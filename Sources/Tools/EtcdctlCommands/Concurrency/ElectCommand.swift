@@ -8,16 +8,16 @@ import EtcdWire
 enum ElectCommand {
     static var command: Command {
         Command(
-            "elect [options] <election-name> [proposal]", "Lead among several clients, or watch who leads",
+            "elect [options] <election-name> [proposal]", "Take part in a leader election, or observe it",
             text: """
-                With a proposal it waits until nobody who came earlier is left, prints the leader's key and the proposal, and leads until
-                it is interrupted. If its lease or key is lost, it ends with status 1.
-                With -l it prints each leader's key and proposal from now on.
+                With a proposal, the command waits until all earlier candidates are gone, prints the leader's key and the proposal, and
+                remains the leader until it is interrupted. If its lease or key is lost, it exits with status 1.
+                With -l, it prints each leader's key and proposal from now on.
                 """,
             examples: """
                 etcdctl elect scheduler "$(hostname)"
                 etcdctl elect -l scheduler
-                """, flags: [.bool("listen", "l", "print who leads, without being a candidate")]
+                """, flags: [.bool("listen", "l", "print the leader, without becoming a candidate")]
         ) { invocation throws(ExitError) in
             let context = CommandContext(invocation)
             let words = context.arguments

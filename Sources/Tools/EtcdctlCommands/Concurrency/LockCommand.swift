@@ -9,18 +9,22 @@ import Glibc
 enum LockCommand {
     static var command: Command {
         Command(
-            "lock [options] <lockname> [-- command [argument...]]", "Hold a lock that one client at a time can have",
+            "lock [options] <lockname> [-- command [argument...]]", "Acquire a lock that only one client at a time can hold",
             text: """
-                Waits until the lock is free. Without a command it prints the key that stands for the lock, and holds it until it is
-                interrupted. A command runs under the lock, with the key in ETCD_LOCK_KEY and its revision in ETCD_LOCK_REV; its exit
-                status becomes that of etcdctl, and SIGTERM is passed on to it.
-                If the lock is lost, the exit status is 1. The command and what it has started get SIGTERM then, and SIGKILL 5 seconds later.
+                Waits until the lock is free. Without a command, etcdctl prints the lock's key, and holds the lock until it is
+                interrupted.
+
+                A command runs while the lock is held, with the key in ETCD_LOCK_KEY and its revision in ETCD_LOCK_REV. etcdctl forwards
+                SIGTERM to the command, and returns the command's exit status.
+
+                If the lock is lost, the exit status is 1. The command and the processes that it started receive SIGTERM, and SIGKILL 5
+                seconds later.
                 """,
             examples: """
                 etcdctl lock nightly-report -- ./report --all
                 etcdctl lock nightly-report --ttl=30
                 """,
-            flags: [.int("ttl", default: 10, "seconds after which others get the lock when this process has lost the cluster")]
+            flags: [.int("ttl", default: 10, "seconds until the lock is released if this process loses contact with the cluster")]
         ) { invocation throws(ExitError) in
             let context = CommandContext(invocation)
             guard let name = context.arguments.first else {
@@ -65,7 +69,7 @@ enum LockCommand {
         if let loss {
             throw ExitError(
                 ExitError.Status.error,
-                "the lock was lost while \(program[0]) ran: \(loss). Another client may have had it at the same time; check what both have done")
+                "the lock was lost while \(program[0]) ran: \(loss). Another client may have held it at the same time; check what both have done")
         }
         if let status = child.status, let problem = Subprocess.problem(status) { throw ExitError(Subprocess.exitStatus(status), problem) }
     }

@@ -7,8 +7,8 @@ enum CompactionCommand {
         Command(
             "compaction [options] <revision>", "Forget the history before a revision",
             text: """
-                Keys keep the value that they had at the revision, and all later ones. Earlier revisions can no longer be read or watched.
-                The room is used for new data; `etcdctl defrag` gives it back to the disk.
+                Keys keep the value that they had at the revision, and all later values. Earlier revisions can no longer be read or
+                watched. The freed space is reused for new data; `etcdctl defrag` returns it to the file system.
                 """,
             examples: "etcdctl compaction 1500",
             flags: [.bool("physical", "wait until the database has removed the old values")]

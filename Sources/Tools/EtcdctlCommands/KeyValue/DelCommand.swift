@@ -8,7 +8,7 @@ enum DelCommand {
         Command(
             "del [options] <key> [range_end]", "Delete a key or a range of keys",
             text: """
-                Prints how many keys it has deleted. With range_end: all keys from <key> up to range_end, which stays.
+                Prints how many keys were deleted. With range_end, deletes all keys from <key> up to, but not including, range_end.
                 Deleted values can be read at an earlier revision until the next compaction.
                 """,
             examples: """
@@ -27,8 +27,8 @@ enum DelCommand {
     static let flags: [CommandFlag] = [
         .bool("prefix", "all keys that begin with <key>"),
         .bool("prev-kv", "also print what was deleted"),
-        .bool("from-key", "<key> and all keys behind it"),
-        .bool("range", "confirms that a range is meant; not needed here"),
+        .bool("from-key", "<key> and all keys after it"),
+        .bool("range", "confirms that a range is intended; not needed here"),
     ]
 
     struct Request {

@@ -8,8 +8,8 @@ enum GetCommand {
         Command(
             "get [options] <key> [range_end]", "Read a key or a range of keys",
             text: """
-                With range_end: all keys from <key> up to range_end, which is not among them, in the order of their bytes.
-                A key that does not exist is no error: nothing is printed.
+                With range_end, prints all keys from <key> up to, but not including, range_end, in byte order. A key that does not exist
+                is not an error: nothing is printed.
                 """,
             examples: """
                 etcdctl get color
@@ -59,21 +59,21 @@ enum GetCommand {
     }
 
     static let flags: [CommandFlag] = [
-        .string("consistency", default: "l", "l: the newest state, from a quorum; s: what this member has, which may be older"),
-        .string("order", "ASCEND or DESCEND; without it ascending"),
+        .string("consistency", default: "l", "l: linearizable, confirmed by a quorum; s: serializable, this member's data, which may be stale"),
+        .string("order", "ASCEND or DESCEND; ascending by default"),
         .string("sort-by", "what to order by: KEY, VERSION, CREATE, MODIFY or VALUE"),
-        .int("limit", "stop after so many keys (0: all)"),
+        .int("limit", "maximum number of keys to return (0: all)"),
         .bool("prefix", "all keys that begin with <key>"),
-        .bool("from-key", "<key> and all keys behind it"),
+        .bool("from-key", "<key> and all keys after it"),
         .int("rev", "read as of this revision (0: the newest)"),
         .bool("keys-only", "leave out the values"),
-        .bool("count-only", "only say how many keys there are; with -w fields"),
+        .bool("count-only", "print only the number of keys; use with -w fields"),
         .bool("print-value-only", "leave out the keys"),
-        .bool("stream", "have the server send the keys in pieces, which costs little memory for any number of them (3.7)"),
-        .int("min-create-rev", "leave out keys created before this revision"),
-        .int("max-create-rev", "leave out keys created after this revision"),
-        .int("min-mod-rev", "leave out keys last written before this revision"),
-        .int("max-mod-rev", "leave out keys last written after this revision"),
+        .bool("stream", "stream the keys in chunks, which uses little memory however many there are (3.7)"),
+        .int("min-create-rev", "omit keys created before this revision"),
+        .int("max-create-rev", "omit keys created after this revision"),
+        .int("min-mod-rev", "omit keys last written before this revision"),
+        .int("max-mod-rev", "omit keys last written after this revision"),
     ]
 
     struct Request {

@@ -8,8 +8,8 @@ enum PutCommand {
         Command(
             "put [options] <key> [value]", "Store a value under a key",
             text: """
-                Without a value on the command line, standard input is the value, up to its end. An empty value is written as "".
-                A word that begins with "-" is taken for a flag, unless "--" stands before it.
+                If the command line has no value, all of standard input is read as the value. Write an empty value as "". An argument
+                that begins with "-" is treated as a flag, unless it comes after "--".
                 """,
             examples: """
                 etcdctl put color blue
@@ -28,10 +28,10 @@ enum PutCommand {
     }
 
     static let flags: [CommandFlag] = [
-        .string("lease", default: "0", "lease that the key belongs to, in hexadecimal; the key is deleted when it ends"),
-        .bool("prev-kv", "also print what was stored before"),
-        .bool("ignore-value", "keep the value, and change the lease alone"),
-        .bool("ignore-lease", "keep the lease, and change the value alone"),
+        .string("lease", default: "0", "hexadecimal ID of the lease to attach; the key is deleted when the lease expires or is revoked"),
+        .bool("prev-kv", "also print the previous key and value"),
+        .bool("ignore-value", "keep the value, and change only the lease"),
+        .bool("ignore-lease", "keep the lease, and change only the value"),
     ]
 
     struct Request {

@@ -6,19 +6,19 @@ import EtcdWire
 enum TxnCommand {
     static var command: Command {
         Command(
-            "txn [options]", "Compare keys, and depending on that do several things at once",
+            "txn [options]", "Compare keys, and run operations atomically depending on the result",
             text: """
-                Reads three blocks of lines from standard input, with an empty line behind each: comparisons, what to do if all of them
-                hold, and what to do otherwise. Any block may be empty. All is done, or nothing.
+                Reads three blocks of lines from standard input, with an empty line after each: comparisons, what to do if all of them
+                hold, and what to do otherwise. Any block may be empty. The transaction is atomic.
 
                 A comparison is TARGET("key") RELATION "value". Targets: value, version, create, mod, lease. Relations: = != < >
-                What to do is written as for etcdctl: get, put and del, with their flags. A key or value with spaces needs quotes:
-                '...' takes all as it is, and "..." has escapes such as \\" and \\n.
+                Write operations as etcdctl commands: get, put and del, with their flags.
+                A key or value with spaces needs quotes: '...' is taken literally, and "..." supports escapes such as \\" and \\n.
                 """,
             examples: #"""
                 printf 'value("color") = "blue"\n\nput color green\n\nget color\n\n' | etcdctl txn
                 """#,
-            flags: [.bool("interactive", "i", "say which block is expected")]
+            flags: [.bool("interactive", "i", "prompt for each block")]
         ) { invocation throws(ExitError) in
             let context = CommandContext(invocation)
             guard context.arguments.isEmpty else { throw .arguments("txn command does not accept argument") }
@@ -33,8 +33,8 @@ enum TxnCommand {
             let failure = try block(of: "requests for failure", &input, isLast: true).map(TxnText.operation)
             if let text = try input.leftover() {
                 throw .input(
-                    "\(GoText.quote(text)) follows the third empty line of standard input, which ends the transaction. Nothing was done; "
-                        + "write one empty line behind each block, and none inside")
+                    "\(GoText.quote(text)) follows the third empty line of standard input, which ends the transaction. "
+                        + "Nothing was done; write one empty line after each block, and none inside")
             }
             let client = try context.client()
             let response = try attempt { () throws(ClientError) in
@@ -53,8 +53,8 @@ enum TxnCommand {
             guard let line = try input.next() ?? (mayEndWithInput ? input.takeUnterminatedLine() : nil) else {
                 if mayEndWithInput, !lines.isEmpty { return lines }
                 throw .input(
-                    "EOF\nStandard input ends before the empty line behind the \(content). Nothing was done; "
-                        + "write three blocks, with one empty line behind each, also behind an empty block")
+                    "EOF\nStandard input ends before the empty line behind the \(content). Nothing was done; write "
+                        + "three blocks, with one empty line after each, even after an empty block")
             }
             let text: String = Words.trimmed(line)
             if text.isEmpty { return lines }

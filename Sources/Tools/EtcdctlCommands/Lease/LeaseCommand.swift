@@ -6,7 +6,7 @@ import EtcdWire
 enum LeaseCommand {
     static var command: Command {
         Command(
-            "lease <subcommand>", "Leases: keys that are deleted when nothing renews them",
+            "lease <subcommand>", "Manage leases, which delete their keys unless they are renewed",
             children: [LeaseGrant.command, LeaseRevoke.command, LeaseTimeToLive.command, LeaseList.command, LeaseKeepAliveCommand.command])
     }
 

@@ -6,10 +6,10 @@ import EtcdWire
 enum LeaseGrant {
     static var command: Command {
         Command(
-            "grant <ttl>", "Create a lease that lasts for so many seconds",
+            "grant <ttl>", "Create a lease that lasts for the given number of seconds",
             text: """
-                `etcdctl put --lease` attaches keys to it. Unless it is renewed in time it ends, and its keys are deleted.
-                A very short time is raised to the least that the cluster allows; the answer says how long the lease lasts.
+                `etcdctl put --lease` attaches keys to the lease. Unless the lease is renewed in time, it expires and its keys are
+                deleted. A very short TTL is raised to the cluster's minimum; the response shows the granted TTL.
                 """, examples: "etcdctl lease grant 60"
         ) { invocation throws(ExitError) in
             let context = CommandContext(invocation)

@@ -7,8 +7,8 @@ import EtcdWire
 enum LeaseKeepAliveCommand {
     static var command: Command {
         Command(
-            "keep-alive [options] <leaseID>", "Renew a lease again and again, until interrupted",
-            text: "Ends by itself, with exit status 1, when the lease has ended or no member has renewed it in time.",
+            "keep-alive [options] <leaseID>", "Renew a lease continuously until interrupted",
+            text: "Stops with exit status 1 if the lease has expired or was revoked, or if no member has renewed it in time.",
             examples: "etcdctl lease keep-alive 694d818416078d06",
             flags: [.bool("once", "renew it one time only")]
         ) { invocation throws(ExitError) in

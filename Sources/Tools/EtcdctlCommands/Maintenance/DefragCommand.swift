@@ -9,11 +9,12 @@ import Offline
 enum DefragCommand {
     static var command: Command {
         Command(
-            "defrag", "Give unused room in the members' databases back to the disk",
+            "defrag", "Release unused disk space in the members' databases",
             text: """
-                One endpoint after the other. Upstream etcd serves nothing meanwhile; etcd-swift does.
-                It waits as long as the member is alive, and says so on standard error. A --command-timeout that is given ends the wait, not the work.
-                With --data-dir it works on the files of a stopped member, as `etcdutl defrag` does.
+                Defragments one endpoint at a time. Upstream etcd serves nothing during defragmentation; etcd-swift keeps serving. The
+                command waits as long as the member is alive, and says so on standard error. An explicit --command-timeout limits the
+                wait, but does not cancel the defragmentation.
+                With --data-dir, it works on the files of a stopped member, as `etcdutl defrag` does.
                 """,
             examples: "etcdctl defrag --cluster", flags: [.string("data-dir", "data directory of a member that does not run")],
             persistentFlags: [.bool("cluster", "all members of the cluster")]
@@ -43,8 +44,8 @@ enum DefragCommand {
             // The member knows the deadline too, and may be the first to end the call.
             if error.mayHaveRun, error.isTimeout || Clock.now >= limit {
                 Terminal.error(
-                    "Stopped waiting for etcd member[\(endpoint)] (\(error)): the defragmentation goes on in the member, whose log tells its end. "
-                        + "Without --command-timeout and ETCDCTL_COMMAND_TIMEOUT this command waits for it\n")
+                    "Stopped waiting for etcd member[\(endpoint)] (\(error)): the defragmentation goes on in the member, whose log reports "
+                        + "when it finishes. Without --command-timeout and ETCDCTL_COMMAND_TIMEOUT this command waits for it\n")
             } else {
                 Terminal.error("Failed to defragment etcd member[\(endpoint)]\(took.isEmpty ? "" : took + ".") (\(error))\n")
             }

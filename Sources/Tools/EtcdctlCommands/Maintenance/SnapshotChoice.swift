@@ -20,11 +20,11 @@ enum SnapshotChoice {
         if let failure = answers.compactMap(\.loginFailure).first { throw refusal("\(failure); check --user and --password") }
         if let best = mostAdvanced(answered) {
             throw refusal(
-                "no endpoint is healthy and has a quorum, so a snapshot could lack acknowledged writes; "
-                    + "to save the data of the most advanced one all the same, give only --endpoints=\(best)")
+                "no endpoint is healthy and has a quorum, so a snapshot could lack acknowledged writes; to save the "
+                    + "data of the most up-to-date member anyway, give only --endpoints=\(best)")
         }
         let reasons = answers.map { "\($0.endpoint): \($0.failure?.description ?? "context deadline exceeded")" }
-        throw refusal("no endpoint tells its status (\(reasons.joined(separator: "; "))); check --endpoints, and that the members run")
+        throw refusal("no endpoint tells its status (\(reasons.joined(separator: "; "))); check --endpoints, and that the members are running")
     }
 
     /// The first of equals.

@@ -10,11 +10,15 @@ enum SnapshotSave {
         Command(
             "save <filename>", "Save the data of one member to a file",
             text: """
-                Of several endpoints it takes the healthy one that is most advanced. A single one need not be healthy.
-                The file gets its name when it is complete and checked. A link is followed; a FIFO, a device and - for standard output are written to.
-                The download may take any time. It fails when the member is not reached within --command-timeout, stops answering pings, or sends
-                nothing for 10 minutes; a --command-timeout that is given takes the place of those 10 minutes.
-                `etcdutl snapshot restore` makes a new cluster from it.
+                With several endpoints, the most up-to-date healthy member is used. A single endpoint need not be healthy.
+
+                The file gets its final name once it is complete and verified. Symbolic links are followed. A FIFO, a device or standard
+                output (-) is written to directly.
+
+                The download has no overall time limit. It fails if the member is not reached within --command-timeout, stops answering
+                pings, or sends nothing for 10 minutes. An explicit --command-timeout replaces the 10 minutes.
+
+                `etcdutl snapshot restore` creates a new cluster from the file.
                 """, examples: "etcdctl --endpoints=10.0.0.1:2379 snapshot save backup.db"
         ) { invocation throws(ExitError) in
             let context = CommandContext(invocation)
@@ -97,7 +101,7 @@ enum SnapshotSave {
             bar.interrupt()
             if let failure = sink.failure { throw failure }
             if error.isUnavailable {
-                throw SnapshotSink.Failure("\(error); \(endpoint) broke off after \(sink.size) bytes: try again, or ask another member")
+                throw SnapshotSink.Failure("\(error); \(endpoint) stopped sending after \(sink.size) bytes: try again, or ask another member")
             }
             guard error.isTimeout else { throw SnapshotSink.Failure(error.description) }
             throw SnapshotSink.Failure(

@@ -80,7 +80,7 @@ final class SnapshotSink {
             throw Failure("sha256 checksum not found [bytes: \(size)]; the download is not complete, try again")
         }
         guard let sum = sum.take()?.finalize(), sum == tail else {
-            throw Failure("sha256 checksum of the download is wrong [bytes: \(size)]; it was damaged on its way, try again")
+            throw Failure("sha256 checksum of the download is wrong [bytes: \(size)]; it was damaged in transit, try again")
         }
         do throws(FileError) {
             try unsafe write(sum.span.bytes)

@@ -3,7 +3,7 @@ import EtcdClientCore
 import EtcdWire
 
 enum VersionCommand {
-    private static let text = "It is the release of etcd whose output is in force: 3.5, or 3.6 or 3.7 if ETCDCTL_OUTPUT_VERSION says so."
+    private static let text = "The version is the etcd release whose output format is used: 3.5, or 3.6 or 3.7 if set in ETCDCTL_OUTPUT_VERSION."
 
     static var command: Command {
         Command("version", "Print the version of this program and of its API", text: text) { _ throws(ExitError) in

@@ -8,10 +8,12 @@ enum MakeMirrorCommand {
         Command(
             "make-mirror [options] <destination>", "Keep a copy of the keys in another cluster",
             text: """
-                Copies all keys, then each change in its order, deletions too, until it is interrupted. Leases are not copied. It waits for
-                either cluster when that cannot be reached, and copies all keys again when the source has compacted what it missed.
-                At its start it names the destination's keys that the source lacks: they may have been deleted while no mirror ran.
-                Every 30 seconds it prints how many changes it has written.
+                Copies all keys, and then every change in order, including deletions, until it is interrupted. Leases are not copied. If
+                either cluster is unreachable, the mirror waits for it. If the source has compacted changes that the mirror missed, all
+                keys are copied again.
+
+                At startup, the mirror lists keys that exist only at the destination: they may have been deleted while no mirror was
+                running. Every 30 seconds it prints how many changes it has written.
                 """,
             examples: """
                 etcdctl --endpoints=10.0.0.1:2379 make-mirror 10.9.0.1:2379 --prefix=/services/
@@ -32,17 +34,17 @@ enum MakeMirrorCommand {
     }
 
     static let flags: [CommandFlag] = [
-        .string("prefix", "copy only keys that begin so"),
-        .int("rev", "copy the changes from this revision on, and not what was there before (0: all)"),
-        CommandFlag("max-txn-ops", nil, .uint, "128", "most changes in one transaction; the destination's own limit is 128 by default"),
-        .string("dest-prefix", "what the copied keys begin with in place of --prefix"),
-        .bool("no-dest-prefix", "copied keys lose their --prefix"),
+        .string("prefix", "copy only keys with this prefix"),
+        .int("rev", "copy only the changes from this revision on, without earlier data (0: all)"),
+        CommandFlag("max-txn-ops", nil, .uint, "128", "maximum changes per transaction; the destination's own limit is 128 by default"),
+        .string("dest-prefix", "prefix that replaces --prefix in the copied keys"),
+        .bool("no-dest-prefix", "remove --prefix from the copied keys"),
         .string("dest-cert", "file with this client's certificate for the destination"),
         .string("dest-key", "file with the private key of --dest-cert"),
-        .string("dest-cacert", "file with the authorities that may sign the destination's certificates"),
+        .string("dest-cacert", "CA file for verifying the destination's certificates"),
         .bool("dest-insecure-transport", default: true, "do not use TLS for a destination without a scheme"),
-        .string("dest-user", "sign in at the destination as name or name:password; a missing password is asked for"),
-        .string("dest-password", "password for --dest-user, which then is the name alone"),
+        .string("dest-user", "log in to the destination as name or name:password; prompts for a missing password"),
+        .string("dest-password", "password for --dest-user, which must then be only a name"),
     ]
 
     private static func destination(_ context: CommandContext) throws(ExitError) -> EtcdClient {

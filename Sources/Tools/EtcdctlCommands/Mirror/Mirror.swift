@@ -115,8 +115,8 @@ final class Mirror {
             guard let key = keys.first(where: { !written.contains($0.hashValue) }) else { return }
             throw ExitError(
                 ExitError.Status.error,
-                "the destination has keys that the source has not, such as \(GoText.quote(key)). With --rev=\(first) it is unknown whether their "
-                    + "deletion was among the compacted changes. Delete those that are copies, and start the mirror without --rev")
+                "the destination has keys that the source does not have, such as \(GoText.quote(key)). With --rev=\(first) it is unknown "
+                    + "whether their deletion was among the compacted changes. Delete those that are copies, and start the mirror without --rev")
         }
     }
 
@@ -142,8 +142,8 @@ final class Mirror {
         guard count > 0 else { return }
         let list = examples.joined(separator: ", ") + (count > examples.count ? ", …" : "")
         MirrorEnd.say(
-            "the destination has \(KeyText.count(count)) that the source has not: \(list). "
-                + "\(cause). They stay; delete those that are copies")
+            "the destination has \(KeyText.count(count)) that the source does not have: "
+                + "\(list). \(cause). They are kept; delete those that are copies")
     }
 
     /// Hands over the destination's keys that have the prefix, page by page.

@@ -13,8 +13,9 @@ enum QuotaCommand {
                 Command(
                     "set [options] <prefix>", "Set or replace the quota of a prefix",
                     text: """
-                        Members refuse a write that would raise the prefix above a limit. Deletions, and writes that add nothing, always pass.
-                        Bytes are those of the present keys and values, without history. Members that run upstream etcd refuse nothing.
+                        Members reject a write that would take the prefix over a limit. Deletions, and writes that add nothing, are always
+                        allowed. The byte limit applies to current keys and values, without revision history. Members that run upstream etcd do
+                        not enforce these quotas.
                         """,
                     examples: """
                         etcdctl quota set /teams/blue/ --keys 10000 --bytes 100MB
@@ -22,15 +23,15 @@ enum QuotaCommand {
                         """,
                     flags: [
                         .string("keys", "the most keys"),
-                        .string("bytes", "the most bytes, such as 4096, 10MB or 1.5GiB"),
-                        .bool("warn", "refuse nothing; only show an excess in the members' logs and metrics"),
+                        .string("bytes", "maximum size in bytes, such as 4096, 10MB or 1.5GiB"),
+                        .bool("warn", "do not reject writes; only report an exceeded limit in the members' logs and metrics"),
                     ]
                 ) { invocation throws(ExitError) in try set(CommandContext(invocation)) }.takingBytes,
                 Command("get <prefix>", "Show the quota of a prefix, and its usage") { invocation throws(ExitError) in
                     try get(CommandContext(invocation))
                 }.takingBytes,
                 Command("list", "Show all quotas, and their usage") { invocation throws(ExitError) in try list(CommandContext(invocation)) },
-                Command("delete <prefix>", "Remove the quota of a prefix; its keys stay") { invocation throws(ExitError) in
+                Command("delete <prefix>", "Remove the quota of a prefix; its keys are kept") { invocation throws(ExitError) in
                     try delete(CommandContext(invocation))
                 }.takingBytes,
             ])
@@ -44,7 +45,7 @@ enum QuotaCommand {
         rule.onlyWarns = context.bool("warn")
         guard rule.keys != nil || rule.bytes != nil else { throw .arguments("quota set needs a limit: give --keys, --bytes or both") }
         guard prefix.count <= QuotaRule.prefixBytesMax else {
-            throw .arguments("the prefix has \(prefix.count) bytes, and that of a quota may have \(QuotaRule.prefixBytesMax)")
+            throw .arguments("the prefix has \(prefix.count) bytes, and that of a quota may have at most \(QuotaRule.prefixBytesMax)")
         }
         guard !prefix.starts(with: QuotaRule.keyPrefix) else {
             throw .arguments("the keys below \(GoText.quote(QuotaRule.keyPrefix)) are the quotas themselves, and cannot have one")
@@ -122,7 +123,7 @@ enum QuotaCommand {
         let near = NearMiss(prefix, among: all).meant.flatMap { meant in all.first { $0.starts(with: meant) } }
         let advice =
             near.map { "did you mean \(GoText.quote($0))?" } ?? all.last(where: prefix.starts(with:)).map { "that of \(GoText.quote($0)) covers it" }
-            ?? "etcdctl quota list shows those that have one"
+            ?? "etcdctl quota list shows the prefixes that have a quota"
         return ExitError(ExitError.Status.error, "the prefix \(GoText.quote(prefix)) has no quota; \(advice)")
     }
 

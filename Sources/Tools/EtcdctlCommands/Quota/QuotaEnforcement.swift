@@ -12,7 +12,7 @@ enum QuotaEnforcement {
 
     /// What the operator should be told. `key`: of the quota.
     static func doubts(about key: [UInt8], _ context: CommandContext, _ client: EtcdClient) -> [String] {
-        let effect = "writes through members that run the official etcd are counted, but never refused"
+        let effect = "writes through members that run upstream etcd are counted, but never refused"
         guard let list = try? client.memberList(linearizable: false) else { return ["the members cannot be listed; \(effect)"] }
         // A proxy with --advertise-client-url lists itself, without a header.
         guard list.header != nil else { return ["the members behind this proxy cannot be asked; \(effect), and \(namespaceHint)"] }

@@ -14,10 +14,10 @@ enum SiteCommand {
         Command(
             "move [options] <site>", "Move a working cluster to another site",
             text: """
-                Promotes the site's members, moves the leadership there, and makes the other voters learners, except those with --never-lead.
-                No request fails. After an interruption, the same command does the rest.
+                Performs a switchover: promotes the site's members, transfers leadership to the site, and demotes the other voters to
+                learners, except voters with --never-lead. No request fails. If the command is interrupted, run it again to finish.
                 """,
-            examples: "etcdctl site move west", flags: [.bool("force", "move although the site survives fewer failures of members")]
+            examples: "etcdctl site move west", flags: [.bool("force", "switch over even if the site tolerates fewer member failures")]
         ) { (invocation: Invocation) throws(ExitError) -> Void in
             let (site, client): (String, SiteClient) = try begin(invocation)
             let request: Sitepb.SiteRequest = .with { ($0.site, $0.force) = (site, invocation.bool("force")) }
@@ -33,7 +33,7 @@ enum SiteCommand {
                 if answer.done { return try StandardStreams.checkOutput() }
                 guard Clock.now < deadline, steps <= 4 * client.members.count + 4 else {
                     throw SiteClient.failure(
-                        "the move does not get on. Make sure that nobody moves to another site at the same time, and run it again")
+                        "the move is not making progress. Make sure that nobody moves to another site at the same time, and run it again")
                 }
                 client.pause()
             }
@@ -44,14 +44,16 @@ enum SiteCommand {
         Command(
             "takeover [options] <site>", "Force a failover to this site, because the other one is lost",
             text: """
-                Says what may be lost and asks. Then the site's members become the voters, and all others are fenced when they meet them.
-                Until then the old site may still serve its own clients. It is refused while a quorum of the voters answers.
-                Give the address of a member at the site, not that of a proxy.
+                Performs a forced failover, after showing what may be lost and asking for confirmation. The site's members become the
+                voters, and every other member is fenced when it makes contact with them. Until then, the old site may still serve its
+                own clients.
+                The command is rejected while a quorum of the voters answers. Use the address of a member at the site, not a proxy's
+                address.
                 """,
             examples: "etcdctl --endpoints=10.1.0.1:2379 site takeover west",
             flags: [
-                .bool("yes", "y", "fail over without asking"), .bool("dry-run", "only say what may be lost"),
-                .bool("force", "go on although most of the site's members do not answer"),
+                .bool("yes", "y", "fail over without asking"), .bool("dry-run", "only show what may be lost"),
+                .bool("force", "continue even if most of the site's members do not answer"),
             ]
         ) { (invocation: Invocation) throws(ExitError) -> Void in
             let (site, client): (String, SiteClient) = try begin(invocation)
@@ -75,7 +77,7 @@ enum SiteCommand {
                     }
                 }
                 // The others ignore a member that they cannot connect to. A plan without it may lose more, so it is shown again.
-                client.print("The takeover may have begun, and is not complete. Another member is asked.\n")
+                client.print("The takeover may have begun, and is not complete. Trying another member.\n")
                 client.passOver()
             }
         }
@@ -88,7 +90,8 @@ enum SiteCommand {
         let sizes: [Int] = Dictionary(grouping: voters, by: \.site).values.map(\.count)
         guard !sizes.isEmpty, sizes.allSatisfy({ $0 * 2 < voters.count }) else { return }
         throw SiteClient.failure(
-            "the cluster survives the loss of any site, and would not after a move. To move only the leader, use etcdctl move-leader; otherwise give --force"
+            "the cluster survives the loss of any site, and would not after a switchover. To move "
+                + "only the leader, use etcdctl move-leader; otherwise give --force"
         )
     }
 
@@ -108,8 +111,8 @@ enum SiteCommand {
             return "This command reaches \(text). Stop them first if you can.\n"
         }
         throw SiteClient.failure(
-            "a quorum of the voters answers this command: \(text). Mend the link between the sites, or stop that site. To let both sites serve, give "
-                + "only endpoints of site \(site)")
+            "a quorum of the voters answers this command: \(text). Repair the link between the sites, or stop "
+                + "that site. To let both sites serve, give only endpoints of site \(site)")
     }
 
     /// The members of other sites that answer, if they are a quorum of the voters by the list of one of them. Their leader need not answer.

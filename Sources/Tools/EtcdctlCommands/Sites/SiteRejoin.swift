@@ -16,8 +16,8 @@ struct SiteRejoin {
         Command(
             "rejoin --output <filename>", "Make the fenced members standbys, before a failback",
             text: """
-                First saves the keys that only the old site has written, as a file for `etcdctl import`. Then each fenced member
-                moves its data to a folder in its data directory, starts again, and gets the cluster's data as a learner. Nothing is deleted.
+                First saves the keys that only the old site has written, as a file for `etcdctl import`. Then each fenced member moves
+                its data to a folder in its data directory, restarts, and receives the cluster's data as a learner. Nothing is deleted.
                 """,
             examples: "etcdctl site rejoin --output lost-writes.json",
             flags: [.string("output", "o", "file for the writes that only the old site has")]
@@ -68,8 +68,8 @@ struct SiteRejoin {
         guard silent.isEmpty else {
             guard client.refusals.isEmpty else { throw refusedLogin }
             throw SiteClient.failure(
-                "no answer from \(client.labels(silent)), which may have later writes. When it runs, repeat the command with another --output. If it is "
-                    + "gone for good, remove it with etcdctl member remove")
+                "no answer from \(client.labels(silent)), which may have later writes. When it is running, repeat the command "
+                    + "with another --output. If it is gone for good, remove it with etcdctl member remove")
         }
         try StandardStreams.checkOutput()
     }
@@ -98,8 +98,9 @@ struct SiteRejoin {
                 throw SiteClient.failure(
                     last == 0
                         ? "no member that answers knows of a takeover, so none has to rejoin. If there was one, check the link between the sites"
-                        : "no news of the takeover has reached \(client.labels(unaware)). Check the peer ports between the sites. A site that was "
-                            + "founded anew never gets it: see docs/operate/sites.md, \"The old site is shut out\". Nothing was changed"
+                        : "no news of the takeover has reached \(client.labels(unaware)). Check the peer ports "
+                            + "between the sites. A site that was bootstrapped again never gets it: see "
+                            + "docs/operate/sites.md, \"The old site is shut out\". Nothing was changed"
                 )
             }
             client.pause(.milliseconds(200))
@@ -132,7 +133,7 @@ struct SiteRejoin {
                     throw SiteClient.failure("no answer from \(client.labels(silent)) since the rejoin began; read the member's log")
                 }
                 throw SiteClient.failure(
-                    "no leader has reached \(client.labels(waiting)) yet. The member goes on by itself; its log says what it waits for")
+                    "no leader has reached \(client.labels(waiting)) yet. The member continues automatically; its log says what it is waiting for")
             }
             client.pause(.milliseconds(100))
             try? client.poll { waiting.allSatisfy { client.found[$0] != nil } }

@@ -12,8 +12,9 @@ enum ExportCommand {
         Command(
             "export [options] [prefix]", "Write the keys under a prefix as text that `import` reads",
             text: """
-                The export is JSON with one key on each line, all as of one revision; bytes that are not text stand as base64. It may be edited.
-                Without a prefix it has all keys. It names a key's lease, but holds no leases, users or history: `snapshot save` keeps those.
+                The export is editable JSON with one key per line, all read at the same revision. Any bytes that are not text are
+                encoded as base64. Without a prefix, all keys are exported. The file records each key's lease ID, but contains no
+                leases, users or revision history. Use `snapshot save` to keep those.
                 """,
             examples: """
                 etcdctl export /app/ > app.json
@@ -21,7 +22,7 @@ enum ExportCommand {
                 """,
             flags: [
                 .int("rev", "export the keys as of this revision (0: the newest)"),
-                .string("output", "o", default: "-", "file to write, which gets its name when it is complete; - is standard output"),
+                .string("output", "o", default: "-", "file to write, which gets its final name when it is complete; - is standard output"),
             ], run: run
         ).taking(atMost: 1).takingBytes
     }
@@ -139,7 +140,8 @@ enum ExportCommand {
         let advice =
             switch error.known {
             case .compacted where context.int("rev") == 0: "Revision \(revision) was compacted during the export; run it again."
-            case .compacted: "Revision \(revision) is no longer in the cluster; name a later one, or look at a snapshot with `etcdutl inspect`."
+            case .compacted:
+                "Revision \(revision) is no longer in the cluster; specify a later revision, or look at a snapshot with `etcdutl inspect`."
             case .futureRev: "The cluster has not reached revision \(revision); without --rev the newest is exported."
             default: "The export is not complete."
             }

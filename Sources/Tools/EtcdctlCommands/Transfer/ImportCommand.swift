@@ -12,9 +12,10 @@ enum ImportCommand {
         Command(
             "import [options] <filename>", "Write the keys of an export to the cluster",
             text: """
-                Reads a file of `etcdctl export`, `etcdctl get -w json` or `consul kv export`; - is standard input. A mistake in it changes nothing.
-                Only keys that differ are written, and none that somebody changes meanwhile. After an interruption, the same command writes the rest.
-                A key is attached to its lease if that exists in this cluster; otherwise it is named and left out.
+                Reads the output of `etcdctl export`, `etcdctl get -w json` or `consul kv export`; - is standard input. If the file
+                contains an error, nothing is changed. Only keys that differ are written, and keys that another client changes during
+                the import are skipped. If the command is interrupted, run it again to write the rest.
+                A key is attached to its lease if the lease exists in this cluster. Otherwise the key is reported and skipped.
                 """,
             examples: """
                 etcdctl import app.json --dry-run
@@ -23,11 +24,11 @@ enum ImportCommand {
     }
 
     private static let flags: [CommandFlag] = [
-        .string("prefix", "put the keys under this prefix in place of the one that was exported"),
-        .string("source-prefix", "take only the file's keys under this prefix, and treat it as the one that was exported"),
-        .bool("prune", "delete the keys under the prefix that the file does not have"),
-        .bool("all-keys", "confirms --prune with an empty prefix, which concerns every key of the cluster"),
-        .bool("whole-prefix", "confirms for --prune that the file has every key under the prefix that is to stay"),
+        .string("prefix", "put the keys under this prefix in place of the exported prefix"),
+        .string("source-prefix", "import only the file's keys under this prefix, and treat it as the exported prefix"),
+        .bool("prune", "delete the keys under the prefix that are not in the file"),
+        .bool("all-keys", "confirms --prune with an empty prefix, which affects every key of the cluster"),
+        .bool("whole-prefix", "confirms for --prune that the file contains every key to keep under the prefix"),
     ]
 
     private static func run(_ invocation: Invocation) throws(ExitError) {

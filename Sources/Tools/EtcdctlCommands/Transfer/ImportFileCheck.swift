@@ -37,8 +37,9 @@ struct ImportFileCheck {
         let loss: String = "\(KeyText.count(plan.deletions.count)) (first: \(KeyText.word(first.key)))"
         switch file.origin == .get ? (try? coverage()) ?? .unknown : .partial {
         case .whole: break
-        case .unknown: Terminal.warn("\(doubt) deletes \(loss); --whole-prefix confirms that it has all that are to stay")
-        case .partial: throw .arguments("\(doubt) would delete \(loss). If it has all that are to stay, add --whole-prefix. Nothing was changed.")
+        case .unknown: Terminal.warn("\(doubt) deletes \(loss); --whole-prefix confirms that it has every key that you want to keep")
+        case .partial:
+            throw .arguments("\(doubt) would delete \(loss). If it has every key that you want to keep, add --whole-prefix. Nothing was changed.")
         }
     }
 

@@ -10,7 +10,7 @@ import Exports
 struct PlanReport {
     static let flags: [CommandFlag] = [
         .bool("dry-run", "list every key that would change, and change nothing"),
-        .bool("without-lease", "write keys whose lease is gone without a lease, so that they never expire; otherwise they are left out"),
+        .bool("without-lease", "if a key's lease no longer exists, write the key without a lease instead of skipping it; it then never expires"),
     ]
 
     /// Keys of each kind that a preview names, unless it is a dry run.

@@ -10,9 +10,10 @@ enum UndoCommand {
         Command(
             "undo [options] <prefix>...", "Bring the keys under a prefix back to an earlier revision, or to a snapshot",
             text: """
-                Shows what would change and asks; without a terminal it needs --yes. Other keys stay, and watchers get ordinary events.
-                Keys that were created under the prefix since are deleted. A key that somebody changes after the preview is not overwritten.
-                After an interruption, the same command writes the rest. Without --to and --from it lists the latest changes of the prefix.
+                Shows a preview and asks for confirmation; without a terminal, --yes is required. Other keys are not affected, and
+                watchers receive ordinary events. Keys created under the prefix after the target revision are deleted. A key that
+                somebody changes after the preview is not overwritten. If the command is interrupted, run it again to write the rest.
+                Without --to and --from, it lists the latest changes under the prefix.
                 """,
             examples: """
                 etcdctl undo /app/                                  # which revisions changed it
@@ -25,13 +26,13 @@ enum UndoCommand {
     }
 
     private static let flags: [CommandFlag] = [
-        .int("to", "the revision to go back to; with --from, one in that file instead of its last"),
+        .int("to", "the revision to go back to; with --from, a revision in that file to use instead of its latest"),
         .string("from", "read the earlier keys from this snapshot, backup or stopped member's directory"),
         .string("identity", "file with the private key for an encrypted --from"),
         .string("wal-dir", "directory of the log of the member in --from, if it is not in its data directory"), StoredFiles.uncommittedFlag,
         .bool("yes", "y", "write without asking"),
-        .bool("keep-new", "neither delete nor overwrite the keys that were created since"),
-        .bool("only-missing", "only bring back the keys that are gone; overwrite and delete nothing"),
+        .bool("keep-new", "do not delete or overwrite keys created after the target revision"),
+        .bool("only-missing", "restore only the keys that are missing; do not overwrite or delete any key"),
         .int("limit", default: 20, "without --to and --from: how many revisions to list"),
     ]
 
@@ -113,7 +114,7 @@ enum UndoCommand {
         } catch {
             let advice =
                 switch error.known {
-                case .compacted: "Revision \(revision) is no longer in the cluster; name a snapshot or backup that has it with --from. "
+                case .compacted: "Revision \(revision) is no longer in the cluster; specify a snapshot or backup that has it with --from. "
                 case .futureRev: "The cluster has not reached revision \(revision); without --to, the revisions of the prefix are listed. "
                 default: ""
                 }

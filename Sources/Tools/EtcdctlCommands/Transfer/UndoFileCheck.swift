@@ -18,7 +18,7 @@ struct UndoFileCheck {
     private func checkAge() throws(ExitError) {
         guard let staleness = stored.staleness else { return }
         guard stored.files.log != nil || stored.files.member != nil else { return warn(staleness) }
-        try object("\(staleness). Add --to \(stored.revision) to go on with what there is")
+        try object("\(staleness). Add --to \(stored.revision) to continue with the available data")
     }
 
     private func checkOrigin() throws(ExitError) {

@@ -13,13 +13,13 @@ struct UndoRemainder {
     /// Sentences for the user. `rest` is not known to be written.
     func advice(_ rest: ArraySlice<KeyPlan.Change>) -> String {
         guard let first = rest.first, isCompacted(reading: first.key) else {
-            return "The same command writes the rest. A compaction removes revision \(revision): before one, "
-                + "run `etcdctl snapshot save FILE`, and go on with --from FILE --to \(revision)."
+            return "The same command writes the rest. A compaction removes revision \(revision): before compacting, run "
+                + "`etcdctl snapshot save FILE`, and continue with --from FILE --to \(revision)."
         }
         let lead = "Revision \(revision) has been compacted meanwhile"
         let path = "undo-\(revision)-\(plan.revision).json"
         do throws(FileError) { try save(rest, to: path) } catch {
-            return "\(lead), so go on with --from and a snapshot or backup. The rest was not saved: \(error)"
+            return "\(lead), so continue with --from and a snapshot or backup. The rest was not saved: \(error)"
         }
         let deletions = rest.count { $0.value == nil }
         return "\(lead), so the rest is saved in a file: `etcdctl import \(path)` writes it."

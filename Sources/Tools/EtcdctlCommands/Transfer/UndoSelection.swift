@@ -20,8 +20,9 @@ final class UndoSelection {
         .strings(
             "match", default: "", "only keys that match this pattern as a whole; * stands for any text without /, ** for any text; may be repeated"),
         .strings(
-            "kubernetes-namespace", default: "", "only this namespace and its objects; the prefix is that of the API server, /registry/ unless given"),
-        .bool("all-keys", "in place of a prefix: every key of the cluster"),
+            "kubernetes-namespace", default: "",
+            "only this namespace and its objects; the prefix is the API server's key prefix, /registry/ by default"),
+        .bool("all-keys", "select every key in the cluster instead of a prefix"),
     ]
 
     private static let slash = Neighbours.slash

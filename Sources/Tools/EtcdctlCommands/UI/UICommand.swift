@@ -19,16 +19,17 @@ enum UICommand {
         Command(
             "ui", "Serve the console for a browser on this machine",
             text: """
-                Prints an address to open, and serves until Ctrl-C. Each address works once, and the next one is printed then. The console makes its
-                calls with the endpoints, certificates and user of this command. The members may be Go's, and need no flag for it.
-                With --snapshot it shows a file in place of a cluster, and never changes it.
+                Prints an address to open, and serves until Ctrl-C. Each address works once; after it is used, the next one is printed.
+                The console connects with the endpoints, certificates and user of this command. It also works with upstream members, and
+                requires no flag on the members.
+                With --snapshot, it shows a file in place of a cluster, and never changes the file.
                 """,
             examples: """
                 etcdctl ui --endpoints=https://10.0.0.1:2379 --cacert=ca.crt --cert=client.crt --key=client.key --read-only
                 etcdctl ui --snapshot=backup.db
                 """,
             flags: [
-                .string("listen", default: "127.0.0.1:0", "loopback address and port to serve on; port 0 takes a free one"),
+                .string("listen", default: "127.0.0.1:0", "loopback address and port to serve on; port 0 picks a free port"),
                 .bool("read-only", "refuse all changes"),
                 .string("snapshot", "show this snapshot, backup or data directory of a stopped member"),
                 UnpackedFile.identityFlag, StoredFiles.uncommittedFlag,
@@ -39,7 +40,7 @@ enum UICommand {
     private static func run(_ context: CommandContext) throws(ExitError) {
         let address = try loopback(context.text("listen"))
         guard context.invocation.isGiven("snapshot") else {
-            guard context.text("identity").isEmpty else { throw .arguments("--identity is for the file of --snapshot; give that too") }
+            guard context.text("identity").isEmpty else { throw .arguments("--identity applies to the --snapshot file; give --snapshot too") }
             return try serveCluster(context, on: try listen(on: address))
         }
         guard !context.text("snapshot").isEmpty else { throw .arguments("--snapshot is empty; name a file, or leave the flag out to see a cluster") }
@@ -179,7 +180,7 @@ enum UICommand {
         defer { server.shutDown() }
         // gRPC calls would pass no gate.
         do throws(SystemError) { try server.serve(listener, .http) } catch { throw ExitError(ExitError.Status.error, "\(error)") }
-        StandardStreams.outputLine("Serving the console for \(settings.name)\(settings.isReadOnly ? ", read-only" : ""). Ctrl-C ends it.")
+        StandardStreams.outputLine("Serving the console for \(settings.name)\(settings.isReadOnly ? ", read-only" : ""). Ctrl-C stops it.")
         StandardStreams.outputLine("Open \(address)\(sessions.secret)")
         try StandardStreams.checkOutput()
         stop.isServing = true

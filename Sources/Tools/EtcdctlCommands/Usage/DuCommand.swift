@@ -8,8 +8,8 @@ enum DuCommand {
         Command(
             "du [options] [prefix]", "Show how many keys and bytes each child of a prefix has",
             text: """
-                A child is a key, or all keys that are the same up to the next separator. Sizes are those of keys and values, without history.
-                A member that lacks this call, such as etcd's own, is read in ranges, which takes longer.
+                A child is a single key, or all keys that are the same up to the next separator. Sizes include keys and values, without
+                revision history. If the member does not support this call, as with upstream etcd, the command uses slower range reads.
                 """,
             examples: """
                 etcdctl du
@@ -17,9 +17,9 @@ enum DuCommand {
                 etcdctl du --separator=: --limit=0 -w json
                 """,
             flags: [
-                CommandContext.separatorFlag, .int("depth", default: 1, "levels below the prefix that a child's name has"),
+                CommandContext.separatorFlag, .int("depth", default: 1, "number of levels below the prefix to group by"),
                 .string("sort-by", default: "size", "order of the children: size, keys or name"),
-                .int("limit", default: 100, "most children to list (0: all); the total includes the others"),
+                .int("limit", default: 100, "maximum number of children to list (0: all); the total includes the others"),
             ] + CommandContext.readFlags
         ) { invocation throws(ExitError) in
             let context = CommandContext(invocation)

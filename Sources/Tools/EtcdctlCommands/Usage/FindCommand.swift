@@ -12,9 +12,9 @@ enum FindCommand {
         Command(
             "find [options] <text> [prefix]", "Find the keys that have a text in their name or value",
             text: """
-                Prints the keys in order, one on each line; -w table and -w json add the place in the value. The text is no pattern.
-                The exit status is 0 if a key was found and 7 if none was; any other is a failure.
-                A member that lacks this call, such as etcd's own, is read in ranges, which takes longer.
+                Prints the matching keys in order, one per line; -w table and -w json also show where the value matches. The text is
+                matched literally. The exit status is 0 if a key was found and 7 if none was; any other status indicates a failure. If
+                the member does not support this call, as with upstream etcd, the command uses slower range reads.
                 """,
             examples: """
                 etcdctl find 10.0.0.7
@@ -22,9 +22,9 @@ enum FindCommand {
                 etcdctl find --in=keys --limit=1 -- -old
                 """,
             flags: [
-                .bool("ignore-case", "i", "upper and lower case are the same"),
-                .string("in", default: "both", "where to search: keys, values or both"), .int("limit", "most keys to find (0: all)"),
-                .bool("show-secrets", "also print the place in the value of Kubernetes' Secrets"),
+                .bool("ignore-case", "i", "ignore case when matching"),
+                .string("in", default: "both", "where to search: keys, values or both"), .int("limit", "maximum number of keys to find (0: all)"),
+                .bool("show-secrets", "also print the matching part of the value of Kubernetes Secrets"),
             ] + CommandContext.readFlags
         ) { invocation throws(ExitError) in
             let context = CommandContext(invocation)
@@ -79,7 +79,7 @@ enum FindCommand {
         later.revision = 0
         let part = try source.search(later)
         source.endProgress()
-        Terminal.error("revision \(request.revision) was compacted during the search, which goes on at revision \(part.revision)\n")
+        Terminal.error("revision \(request.revision) was compacted during the search, which continues at revision \(part.revision)\n")
         return part
     }
 

@@ -9,11 +9,11 @@ import EtcdWire
 enum TopCommand {
     static var command: Command {
         Command(
-            "top [options] [prefix]", "Show the busiest prefixes, users and addresses of the last minutes",
+            "top [options] [prefix]", "Show the busiest prefixes, users and addresses in the last few minutes",
             text: """
-                Each member counts the reads and writes that its own clients send; the numbers are the sums over the endpoints.
-                On a terminal the lists are refreshed until Ctrl-C; otherwise they are printed once.
-                With authentication, only root sees users and addresses. etcd's own members do not count.
+                Each member counts the reads and writes that its own clients send, and the numbers are summed over the endpoints. On a
+                terminal, the lists are refreshed until Ctrl-C; otherwise they are printed once. With authentication, only root sees
+                users and addresses. Upstream members do not collect these statistics.
                 """,
             examples: """
                 etcdctl top --cluster
@@ -21,12 +21,12 @@ enum TopCommand {
                 etcdctl top --once -w json
                 """,
             flags: [
-                .bool("cluster", "ask all members of the cluster"), CommandContext.separatorFlag,
-                .int("depth", default: 2, "levels below the prefix that a name has"),
+                .bool("cluster", "query all members of the cluster"), CommandContext.separatorFlag,
+                .int("depth", default: 2, "number of levels below the prefix to group by"),
                 .duration("window", default: "1m", "how far to look back, at most 5m; it is rounded up by at most 10s"),
                 .string("sort-by", default: "operations", "order: operations, reads, writes, bytes, read-bytes or write-bytes"),
-                .int("limit", default: 10, "most lines in each list (0: all)"), .bool("once", "print once, also on a terminal"),
-                .duration("interval", default: "2s", "time between two refreshes; if it is given, also without a terminal"),
+                .int("limit", default: 10, "maximum number of lines in each list (0: all)"), .bool("once", "print once, even on a terminal"),
+                .duration("interval", default: "2s", "refresh interval; if set, the output is refreshed even without a terminal"),
             ]
         ) { invocation throws(ExitError) in
             let context = CommandContext(invocation)
@@ -78,8 +78,8 @@ enum TopCommand {
             } catch  where error.code == GRPCCode.unimplemented {
                 failures.append(
                     .feature(
-                        "the member at \(endpoint) does not count its requests, as it is etcd's own or an earlier release; "
-                            + "its /metrics has totals, and du and find work with it"))
+                        "the member at \(endpoint) does not count its requests, because it runs upstream etcd or an "
+                            + "earlier release; its /metrics has totals, and du and find work with it"))
             } catch {
                 failures.append(ExitError(error.exit.status, "failed to get the traffic of endpoint \(endpoint) (\(error))"))
             }

@@ -5,10 +5,10 @@ import MVCC
 
 /// What `du`, `find` and `top` have in common: flags, and how keys and tables are shown.
 extension CommandContext {
-    static let separatorFlag = CommandFlag.string("separator", default: "/", "what ends a level in a key")
+    static let separatorFlag = CommandFlag.string("separator", default: "/", "separator between the levels of a key")
     static let readFlags: [CommandFlag] = [
-        .int("rev", "read this revision (0: the present one)"),
-        .string("consistency", default: "l", "l: linearizable, needs a quorum; s: serializable, whatever the member has"),
+        .int("rev", "read this revision (0: the latest)"),
+        .string("consistency", default: "l", "l: linearizable, needs a quorum; s: serializable, the member's local data"),
     ]
 
     func int(_ name: String, in range: ClosedRange<Int64>) throws(ExitError) -> Int64 {

@@ -53,7 +53,7 @@ final class UsageSource {
     func children(_ request: Usagepb.ChildrenRequest) throws(ClientError) -> Usagepb.ChildrenResponse {
         if let response: Usagepb.ChildrenResponse = try ownCall(.children, request) { return response }
         guard request.order != .history else {
-            throw ClientError(code: GRPCCode.unimplemented, message: "the official etcd does not sum its history")
+            throw ClientError(code: GRPCCode.unimplemented, message: "upstream etcd does not report the size of its revision history")
         }
         var tally: ChildTally
         do throws(UsageRefusal) { tally = try ChildTally(request, isPaged: isWanted != nil) } catch { throw ClientError(error) }

@@ -12,11 +12,11 @@ enum BackupCommandV2 {
             """,
         examples: "etcdctl backup --data-dir /var/lib/etcd --backup-dir /backup/etcd",
         flags: [
-            .string("data-dir", "data directory of the member; always needed"),
+            .string("data-dir", "data directory of the member; required"),
             .string("wal-dir", "directory of the member's log, if it is not in --data-dir"),
-            .string("backup-dir", "data directory to make; always needed"),
-            .string("backup-wal-dir", "directory for the copy's log, if it is not to be in --backup-dir"),
-            .bool("with-v3", "copy the keys of the v3 API too; the member must not run then"),
+            .string("backup-dir", "data directory to create; required"),
+            .string("backup-wal-dir", "separate directory for the copy's log, instead of --backup-dir"),
+            .bool("with-v3", "also copy the v3 keys; the member must be stopped"),
         ]
     ) { invocation throws(ExitError) in
         do throws(ToolError) {

@@ -10,7 +10,7 @@ enum ClusterCommandsV2 {
 
     static var health: Command {
         Command(
-            "cluster-health", "Ask every member whether it is healthy", flags: [.bool("forever", "f", "ask again every ten seconds")]
+            "cluster-health", "Ask every member whether it is healthy", flags: [.bool("forever", "f", "repeat the check every ten seconds")]
         ) { invocation throws(ExitError) in
             let context = ContextV2(invocation)
             let client = try context.client(syncs: false)
@@ -94,7 +94,7 @@ enum ClusterCommandsV2 {
 
     private static var add: Command {
         Command(
-            "add <name> <peerURL>", "Announce a new member, and print the settings that it needs",
+            "add <name> <peerURL>", "Add a new member, and print the settings that it needs",
             examples: "etcdctl member add m4 http://10.0.0.4:2380"
         ) { invocation throws(ExitError) in
             let context = ContextV2(invocation)
@@ -139,7 +139,7 @@ enum ClusterCommandsV2 {
     }
 
     private static var update: Command {
-        Command("update <memberID> <peerURLs>", "Change a member's addresses for other members") { invocation throws(ExitError) in
+        Command("update <memberID> <peerURLs>", "Change a member's peer URLs") { invocation throws(ExitError) in
             let context = ContextV2(invocation)
             guard context.arguments.count == 2 else {
                 throw refusal("Provide an ID and a list of comma separated peerURL (0xabcd http://example.com,http://example1.com)")

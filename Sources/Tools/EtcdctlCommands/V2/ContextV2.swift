@@ -27,7 +27,7 @@ final class ContextV2 {
         let input = try StandardStreams.readInput()
         guard !input.isEmpty else { throw .arguments(Self.blank + "value required") }
         guard let text = String(validating: input, as: UTF8.self) else {
-            throw .arguments(Self.blank + "the value on standard input is not UTF-8, which the v2 API cannot give back; encode it, as with base64")
+            throw .arguments(Self.blank + "the value on standard input is not UTF-8, which the v2 API cannot return; encode it, as with base64")
         }
         return text
     }

@@ -7,13 +7,13 @@ enum KeyCommandsV2 {
         [get, ls, mkdir, setdir, updatedir, rm, rmdir].map { $0.taking(atMost: 1) } + [set, mk, update].map { $0.taking(atMost: 2) }
     }
 
-    private static let ttl = CommandFlag.int("ttl", "seconds after which it is removed; 0: never")
+    private static let ttl = CommandFlag.int("ttl", "time to live in seconds; 0: never expires")
     private static let fromInput = "Without a value, all of standard input is the value."
 
     private static var get: Command {
         Command(
             "get <key>", "Print the value of a key", examples: "etcdctl get /color",
-            flags: [.bool("sort", "no effect on a single key"), .bool("quorum", "q", "ask the whole cluster, not one member's copy")]
+            flags: [.bool("sort", "no effect on a single key"), .bool("quorum", "q", "read through a quorum, not from one member's local copy")]
         ) { invocation throws(ExitError) in
             let context = ContextV2(invocation)
             _ = try context.client()
@@ -31,8 +31,8 @@ enum KeyCommandsV2 {
         Command(
             "ls [key]", "List what is in a directory", text: "Names that begin with an underscore are not listed.", examples: "etcdctl ls -r -p /",
             flags: [
-                .bool("sort", "sort by name"), .bool("recursive", "r", "also what is in the directories below"), slash,
-                .bool("quorum", "q", "ask the whole cluster, not one member's copy"),
+                .bool("sort", "sort by name"), .bool("recursive", "r", "also list the contents of subdirectories"), slash,
+                .bool("quorum", "q", "read through a quorum, not from one member's local copy"),
             ]
         ) { invocation throws(ExitError) in
             let context = ContextV2(invocation)
@@ -57,8 +57,8 @@ enum KeyCommandsV2 {
             "set <key> <value>", "Set a key", text: fromInput + " Write `set -- key value` for a key that begins with a dash.",
             examples: "etcdctl set /color red --ttl 60",
             flags: [
-                ttl, .string("swap-with-value", "only if this is its value now"),
-                .int("swap-with-index", "only if it was changed last at this index"),
+                ttl, .string("swap-with-value", "only if the key currently has this value"),
+                .int("swap-with-index", "only if the key was last modified at this index"),
             ]
         ) { invocation throws(ExitError) in
             let context = ContextV2(invocation)
@@ -122,8 +122,9 @@ enum KeyCommandsV2 {
         Command(
             "rm <key>", "Remove a key or a directory", examples: "etcdctl rm -r /queue",
             flags: [
-                .bool("dir", "also an empty directory"), .bool("recursive", "r", "also a directory with all that is in it"),
-                .string("with-value", "only if this is its value"), .int("with-index", "only if it was changed last at this index"),
+                .bool("dir", "also an empty directory"), .bool("recursive", "r", "also remove a directory and all its contents"),
+                .string("with-value", "only if the key currently has this value"),
+                .int("with-index", "only if the key was last modified at this index"),
             ]
         ) { invocation throws(ExitError) in
             let context = ContextV2(invocation)

@@ -7,8 +7,8 @@ enum ProgramV2 {
             Command(
                 "etcdctl", "Read, write and administer an etcd cluster through the v2 API",
                 text: """
-                    These commands are used because ETCDCTL_API=2 is set. They work on the keys of the v2 API alone, which the other commands
-                    do not see. Flags of etcdctl itself stand before the command.
+                    These commands are used because ETCDCTL_API=2 is set. They work only on the keys of the v2 API, which the v3 commands do
+                    not see. Put global flags before the command.
                     """,
                 examples: """
                     ETCDCTL_API=2 etcdctl set /color red
@@ -26,19 +26,19 @@ enum ProgramV2 {
 
     static let globalFlags: [CommandFlag] = [
         .bool("debug", "print each request as a curl command"),
-        .bool("no-sync", "use the given endpoints, not those that the cluster names"),
+        .bool("no-sync", "use the given endpoints, not the endpoints that the cluster advertises"),
         .string("output", "o", default: "simple", "format of the output: simple, extended or json"),
         .string("discovery-srv", "D", "domain whose DNS records (_etcd-client-ssl._tcp) list the members"),
-        .bool("insecure-discovery", "use members found through DNS also without TLS"),
+        .bool("insecure-discovery", "use members found through DNS even without TLS"),
         .string("peers", "C", "older name of --endpoints"),
         .string("endpoint", "older name of --endpoints"),
         .string("endpoints", default: "http://127.0.0.1:2379,http://127.0.0.1:4001", "members to ask, separated by commas"),
         .string("cert-file", "file with this client's certificate"),
         .string("key-file", "file with the private key of --cert-file"),
-        .string("ca-file", "file with the authorities that may sign servers' certificates"),
-        .string("username", "u", "sign in as name or name:password; a missing password is asked for"),
-        .duration("timeout", default: "2s", "longest wait for one member"),
-        .duration("total-timeout", default: "5s", "longest wait for an answer, except that of a watch"),
+        .string("ca-file", "CA file for verifying server certificates"),
+        .string("username", "u", "log in as name or name:password; prompts for a missing password"),
+        .duration("timeout", default: "2s", "timeout for each member"),
+        .duration("total-timeout", default: "5s", "timeout for a response, except for watches"),
         .bool("version", "v", "print the version"),
     ]
 }

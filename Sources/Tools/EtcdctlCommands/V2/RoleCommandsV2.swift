@@ -85,7 +85,7 @@ enum RoleCommandsV2 {
 
     private static func change(_ change: String, _ summary: String, unchanged: String) -> Command {
         Command(
-            change + " <role>", summary, text: "A path that ends in * stands for all that begin like it.",
+            change + " <role>", summary, text: "A path that ends in * matches every key with that prefix.",
             examples: "etcdctl role \(change) web --path '/web/*' --readwrite",
             flags: [
                 .string("path", "the keys"), .bool("read", "reading alone"), .bool("write", "writing alone"), .bool("readwrite", "both"),

@@ -55,7 +55,7 @@ enum UserCommandsV2 {
     }
 
     private static var add: Command {
-        named("add <user>", "Add a user", text: "The password is asked for, unless it is given as name:password.") {
+        named("add <user>", "Add a user", text: "Prompts for the password, unless it is given as name:password.") {
             context, client, argument throws(ExitError) in
             let (name, password) = CommandContext.login(argument, "", question: "New password: ")
             try context.change(client, request("PUT", "user", name) { $0.field("password", string: password) }, [200, 201])
@@ -121,7 +121,7 @@ enum UserCommandsV2 {
     }
 
     private static var passwd: Command {
-        named("passwd <user>", "Change a user's password, which is asked for") { context, client, name throws(ExitError) in
+        named("passwd <user>", "Change a user's password, prompting for the new one") { context, client, name throws(ExitError) in
             let password = Terminal.askPassword("New password: ")
             // The request would leave it out, and change nothing.
             guard !password.isEmpty else { throw ClusterCommandsV2.refusal("The new password is empty; type one, or give it on standard input") }

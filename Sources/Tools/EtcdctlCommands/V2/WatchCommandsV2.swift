@@ -8,12 +8,12 @@ import Glibc
 enum WatchCommandsV2 {
     static var all: [Command] { [watch.taking(atMost: 1), execWatch] }
 
-    private static let after = CommandFlag.int("after-index", "begin behind this index, with changes of the past if need be")
+    private static let after = CommandFlag.int("after-index", "start after this index, replaying past changes if necessary")
 
     private static var watch: Command {
         Command(
             "watch <key>", "Wait for a change of a key, and print it", examples: "etcdctl watch -f -r /",
-            flags: [.bool("forever", "f", "go on after the first change"), after, .bool("recursive", "r", "also changes below the key")]
+            flags: [.bool("forever", "f", "go on after the first change"), after, .bool("recursive", "r", "also watch for changes below the key")]
         ) { invocation throws(ExitError) in
             let context = ContextV2(invocation)
             _ = try context.client()
@@ -32,10 +32,10 @@ enum WatchCommandsV2 {
         Command(
             "exec-watch <key> <command> [args...]", "Run a program at each change of a key",
             text: """
-                The program finds the change in ETCD_WATCH_ACTION, ETCD_WATCH_KEY, ETCD_WATCH_VALUE and ETCD_WATCH_MODIFIED_INDEX. The watch goes on
-                while it runs.
+                The program receives the change in ETCD_WATCH_ACTION, ETCD_WATCH_KEY, ETCD_WATCH_VALUE and ETCD_WATCH_MODIFIED_INDEX.
+                The watch continues while the program runs.
                 """, examples: "etcdctl exec-watch -r /config -- sh -c 'echo $ETCD_WATCH_KEY'",
-            flags: [after, .bool("recursive", "r", "also changes below the key")]
+            flags: [after, .bool("recursive", "r", "also watch for changes below the key")]
         ) { invocation throws(ExitError) in
             let context = ContextV2(invocation)
             _ = try context.client()

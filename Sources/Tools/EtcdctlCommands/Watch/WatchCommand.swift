@@ -9,9 +9,11 @@ enum WatchCommand {
         Command(
             "watch [options] <key> [range_end] [-- command [argument...]]", "Print changes of keys as they happen",
             text: """
-                Goes on until it is interrupted, also when it has to change to another endpoint.
-                A command is run once for each change, and finds it in ETCD_WATCH_EVENT_TYPE, ETCD_WATCH_KEY, ETCD_WATCH_VALUE and
-                ETCD_WATCH_REVISION; type, key and value are in quotes. If it fails, the watch ends.
+                Runs until it is interrupted, switching to another endpoint if necessary.
+
+                A command, if given, runs once for each change. It receives the change in ETCD_WATCH_EVENT_TYPE, ETCD_WATCH_KEY,
+                ETCD_WATCH_VALUE and ETCD_WATCH_REVISION; the type, key and value are quoted. If the command fails, the watch stops.
+
                 ETCDCTL_WATCH_KEY and ETCDCTL_WATCH_RANGE_END can take the place of the arguments.
                 """,
             examples: """
@@ -39,11 +41,11 @@ enum WatchCommand {
     }
 
     static let flags: [CommandFlag] = [
-        .bool("interactive", "i", "read lines from standard input: watch <key> begins a watch, progress asks how far all have come"),
+        .bool("interactive", "i", "read lines from standard input: watch <key> starts a watch, progress reports the progress of all watches"),
         .bool("prefix", "all keys that begin with <key>"),
         .int("rev", "begin with the changes of this revision (0: from now on)"),
-        .bool("prev-kv", "also print what was stored before"),
-        .bool("progress-notify", "when nothing changes, print the revision now and then"),
+        .bool("prev-kv", "also print the previous key and value"),
+        .bool("progress-notify", "when nothing changes, print the revision periodically"),
     ]
 }
 
@@ -83,8 +85,8 @@ struct WatchTarget {
         if words.count > 2 {
             // The official tool takes the second word for a range_end only if it is the last.
             Terminal.error(
-                "Warning: \(GoText.quote(words[2])) is one argument too many: a watch has a key and a range_end, and a command stands behind --. "
-                    + "All but \(GoText.quote(first)) are ignored.\n")
+                "Warning: \(GoText.quote(words[2])) is one argument too many: a watch has a key and a range_end, and "
+                    + "a command must come after --. All but \(GoText.quote(first)) are ignored.\n")
             words = [first]
         }
         let prefix = invocation.bool("prefix")

@@ -9,8 +9,9 @@ enum DiffCommand {
     static let command = Command(
         "diff", arguments: "<first> <second> [prefix]", "List the first keys in which two snapshots, backups or stopped members differ",
         text: """
-            Both paths are what `etcdutl inspect` takes, and may be the same. Values, leases, revisions and versions are compared.
-            Exit status, as of diff(1): 0 if the keys are the same, 1 if they differ, 2 after an error.
+            Each path can be anything that `etcdutl inspect` accepts, and both may be the same. Values, leases, revisions and
+            versions are compared.
+            The exit status follows diff(1): 0 if the keys are the same, 1 if they differ, 2 after an error.
             """,
         examples: """
             etcdutl diff /mnt/infra1 /mnt/infra2 --common-rev
@@ -19,10 +20,10 @@ enum DiffCommand {
         flags: InspectionCall.sourceFlags + [
             CommandFlag("rev", nil, .int, "0", "compare both at this revision (0: each at its latest)"),
             CommandFlag("common-rev", nil, .bool, "false", "compare both at the latest revision that both have"),
-            CommandFlag("first-rev", nil, .int, "0", "take the first at this revision"),
-            CommandFlag("second-rev", nil, .int, "0", "take the second at this revision"),
+            CommandFlag("first-rev", nil, .int, "0", "read the first path at this revision"),
+            CommandFlag("second-rev", nil, .int, "0", "read the second path at this revision"),
             CommandFlag("values-only", nil, .bool, "false", "ignore leases, revisions and versions, as for a mirror in another cluster"),
-            CommandFlag("history", nil, .bool, "false", "also compare the earlier changes that both keep, as the hashes of members do"),
+            CommandFlag("history", nil, .bool, "false", "also compare the revision history that both retain, as member hashes do"),
             InspectionCall.limitFlag(20),
         ]
     ) { input in

@@ -8,7 +8,7 @@ import Offline
 extension InspectCommand {
     static let leases = Command(
         "leases", arguments: "<path>", "List leases with their keys",
-        text: "A table has the first three keys of each lease, and JSON all. The remaining TTL is that of the last checkpoint, if there was one.",
+        text: "Table output shows the first three keys of each lease; JSON shows all. The remaining TTL comes from the last checkpoint, if any.",
         examples: "etcdutl inspect leases backup.db",
         action: InspectionCall.action(1...1) { call throws(ToolError) in
             var listing = ReportListing(tabular(call), "leases", columns: ["id", "ttl", "remaining_ttl", "key_count", "keys"])

@@ -9,14 +9,14 @@ extension InspectCommand {
 
     static let keys = Command(
         "keys", arguments: "<path> [prefix]", "List keys",
-        text: "In simple format each line is a key, in quotes if it is no plain word. The other formats add revisions, version, lease and size.",
+        text: "In simple format each line is a key, in quotes if it is not a plain word. The other formats add revisions, version, lease and size.",
         examples: "etcdutl inspect keys backup.db /app/ -w table", flags: [InspectionCall.revisionFlag, InspectionCall.limitFlag(0)],
         action: InspectionCall.action(1...2) { call throws(ToolError) in try list(call, KeySelection(prefix: call.bytes(1)), withValues: false) }
     ).takingBytes
 
     static let get = Command(
         "get", arguments: "<path> <key> [range_end]", "Print keys with their values",
-        text: "Objects of Kubernetes are decoded. As with etcdctl, a key that does not exist is no error; a note says what is near.",
+        text: "Kubernetes objects are decoded. As with etcdctl, a key that does not exist is not an error; a note suggests similar keys.",
         examples: """
             etcdutl inspect get backup.db /registry/pods/default/ --prefix
             etcdutl inspect get backup.db /app/logo --rev 1200 --print-value-only > logo.png
@@ -32,7 +32,7 @@ extension InspectCommand {
     ).takingBytes
 
     static let history = Command(
-        "history", arguments: "<path> <key> [range_end]", "List the changes of a key that are kept, with its deletions",
+        "history", arguments: "<path> <key> [range_end]", "List the retained changes of a key, including deletions",
         text: "Oldest first. A compaction keeps only the last change before it. `inspect get --rev` prints a whole value.",
         examples: "etcdutl inspect history backup.db /app/config", flags: [prefixFlag, InspectionCall.revisionFlag, InspectionCall.limitFlag(0)],
         action: InspectionCall.action(2...3, listHistory)
@@ -43,7 +43,7 @@ extension InspectCommand {
             guard call.input.arguments.count == 3 || !call.bytes(1).isEmpty else { throw ToolError("the key is empty; see --prefix", status: 128) }
             return KeySelection(key: call.bytes(1), end: call.bytes(2))
         }
-        guard call.input.arguments.count == 2 else { throw ToolError("--prefix and a range_end exclude each other", status: 128) }
+        guard call.input.arguments.count == 2 else { throw ToolError("--prefix and a range_end cannot be used together", status: 128) }
         return KeySelection(prefix: call.bytes(1))
     }
 

@@ -8,14 +8,14 @@ extension InspectCommand {
     private static let spaceFlags = [InspectionCall.revisionFlag, InspectionCall.limitFlag(20)]
 
     static let space = Command(
-        "space", arguments: "<path> [prefix]", "Show which prefixes take the space, live and in the history",
+        "space", arguments: "<path> [prefix]", "Show which prefixes use the space, for current data and for revision history",
         text: """
-            Bytes are those of keys and values. The history is what a compaction would free. Each key counts in one row: that of its longest
-            prefix of at most --depth parts behind the given one.
+            Sizes include keys and values. The history is what a compaction would free. Each key is counted in one row, under its
+            longest prefix that extends the given prefix by at most --depth parts.
             """,
         examples: "etcdutl inspect space backup.db /registry/ --depth 1",
         flags: spaceFlags + [
-            CommandFlag("depth", nil, .int, "2", "how many parts of the keys make a prefix"),
+            CommandFlag("depth", nil, .int, "2", "number of key parts that form a prefix"),
             CommandFlag("separator", nil, .string, "/", "the character between the parts of a key"),
         ],
         action: InspectionCall.action(1...2) { call throws(ToolError) in
@@ -29,7 +29,7 @@ extension InspectCommand {
 
     static let largest = Command(
         "largest", arguments: "<path> [prefix]", "List the largest keys", examples: "etcdutl inspect largest backup.db --history",
-        flags: spaceFlags + [CommandFlag("history", nil, .bool, "false", "count the history of each key too, also of deleted keys")],
+        flags: spaceFlags + [CommandFlag("history", nil, .bool, "false", "also count the history of each key, including deleted keys")],
         action: InspectionCall.action(1...2) { call throws(ToolError) in
             try rank(call, by: call.input.flags.bool("history") ? .totalBytes : .liveBytes)
         }

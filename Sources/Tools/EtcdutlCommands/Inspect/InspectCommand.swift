@@ -6,10 +6,11 @@ import Offline
 /// `etcdutl inspect`: its subcommands, and the summary that it prints without one.
 enum InspectCommand {
     static let command = Command(
-        "inspect", arguments: "<path>", "Look into a snapshot, a backup or a stopped member, without changing it",
+        "inspect", arguments: "<path>", "Inspect a snapshot, a backup or a stopped member, without changing it",
         text: """
-            The path is a snapshot, a backup (also compressed or encrypted), a database file, or the data directory of a stopped member, of this
-            implementation or of Go's. Without a subcommand a summary is printed. Writes that only a member's log has are included.
+            The path is a snapshot, a backup (which may be compressed or encrypted), a database file, or the data directory of a
+            stopped member, from etcd-swift or upstream etcd. Without a subcommand, a summary is printed. Writes that exist only in
+            a member's log are included.
             """,
         examples: """
             etcdutl inspect backup.db

@@ -9,15 +9,15 @@ struct InspectionCall {
     let format: ReportFormat
 
     static let logFlag = CommandFlag(
-        "wal-dir", nil, .strings, "", "directory of the member's log, if it is not in the data directory; one for each path, in their order")
+        "wal-dir", nil, .strings, "", "directory of the member's log, if it is not in the data directory; one for each path, in the same order")
     static let secretsFlag = CommandFlag(
         "show-secrets", nil, .bool, "false", "also print the content of Kubernetes' Secrets, passwords, their hashes, and tokens")
     static let skipHashCheckFlag = CommandFlag(
-        "skip-hash-check", nil, .bool, "false", "read a snapshot although its content does not have the SHA-256 at its end")
+        "skip-hash-check", nil, .bool, "false", "read a snapshot even if its content does not match its SHA-256 checksum")
     static let sourceFlags = [logFlag, secretsFlag, UnpackedFile.identityFlag, skipHashCheckFlag, StoredFiles.uncommittedFlag]
     static let revisionFlag = CommandFlag("rev", nil, .int, "0", "look at this revision (0: the latest)")
 
-    static func limitFlag(_ count: Int) -> CommandFlag { CommandFlag("limit", nil, .int, "\(count)", "print at most so many (0: all)") }
+    static func limitFlag(_ count: Int) -> CommandFlag { CommandFlag("limit", nil, .int, "\(count)", "print at most this many (0: all)") }
 
     /// The action of a command that takes so many arguments.
     static func action(_ counts: ClosedRange<Int>, _ body: @escaping @Sendable (InspectionCall) throws(ToolError) -> Void) -> Command.Action {

@@ -8,9 +8,9 @@ enum LogCommand {
     static let command = Command(
         "log", arguments: "<directory> [prefix]", "List the entries of a member's write-ahead log",
         text: """
-            The directory is a data directory or that of a log, of this implementation or of Go's. With a prefix, only requests that name keys
-            with it are listed. An entry is a request, not its result: it may have failed, and a transaction has taken only one of its branches.
-            A damaged log is listed up to the damage, and then the exit status is 1.
+            The directory is a data directory or a log directory, from etcd-swift or upstream etcd. With a prefix, only requests for
+            keys with that prefix are listed. An entry is a request, not its result: the request may have failed, and a transaction
+            ran only one of its branches. A damaged log is listed up to the damage, and then the exit status is 1.
             """,
         examples: """
             etcdutl log /var/lib/etcd --from 1200 --limit 10
@@ -18,7 +18,7 @@ enum LogCommand {
             """,
         flags: [
             CommandFlag("from", nil, .uint, "0", "first index to list"), CommandFlag("to", nil, .uint, "0", "last index to list (0: the end)"),
-            CommandFlag("type", nil, .strings, "", "only types that begin so, such as put, delete, txn, lease, auth, conf_change"),
+            CommandFlag("type", nil, .strings, "", "only types that begin with this text, such as put, delete, txn, lease, auth, conf_change"),
             CommandFlag("replaced", nil, .bool, "false", "also list entries that were never committed, and that a later leader has replaced"),
             InspectionCall.limitFlag(0), InspectionCall.logFlag, InspectionCall.secretsFlag,
         ],

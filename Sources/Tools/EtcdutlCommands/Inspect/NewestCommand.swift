@@ -6,10 +6,11 @@ import Storage
 /// `etcdutl inspect newest`: which stopped member a new cluster should be made of. `Survivor` has the rules.
 enum NewestCommand {
     static let command = Command(
-        "newest", arguments: "<directory>...", "Tell which stopped member is the newest, and so the one for --force-new-cluster",
+        "newest", arguments: "<directory>...", "Find the stopped member with the newest data, to use with --force-new-cluster",
         text: """
-            The logs decide, not the revisions: a database may be behind its log. Members of different clusters are refused. A member whose files
-            are damaged is never chosen, and a warning says if it has more than the chosen one.
+            The command compares the logs, not the revisions, because a database may be behind its log. Members of different
+            clusters are rejected. A member with damaged files is never chosen, but a warning is printed if it has more data than
+            the chosen member.
             """,
         examples: "etcdutl inspect newest /mnt/infra1 /mnt/infra2 /mnt/infra3", action: InspectionCall.action(1...Int.max, run))
 
@@ -46,11 +47,11 @@ enum NewestCommand {
 
     private static func cautions(about best: Survivor, among members: [Survivor]) -> [String] {
         var cautions: [String] = []
-        let ours = "the etcd of this implementation, which takes over a Go member's directory,"
+        let ours = "etcd-swift, which takes over a Go member's directory,"
         if best.needsTakeover {
             let others = members.filter { !$0.needsTakeover }
             let next = Survivor.best(of: others).map { ". The newest of the others is \(others[$0].path)" } ?? ""
-            cautions.append("\(best.path) is no voter, and Go's etcd cannot make a cluster of it; \(ours) can\(next)")
+            cautions.append("\(best.path) is not a voter, and upstream etcd cannot make a cluster of it; \(ours) can\(next)")
         }
         for member in members where member.isGo && member.obstacle == nil && member.log.lastIndex > max(member.keptIndex, best.keptIndex) {
             cautions.append(

@@ -57,9 +57,9 @@ package struct LogSurvey {
     var loss: String? {
         if let damage { return "the log is damaged behind entry \(lastIndex): \(damage)" }
         if let tear, !knowsSyncedEnd {
-            return "the log breaks off behind entry \(lastIndex), which is harmless only after a power loss: \(tear)"
+            return "the log breaks off after entry \(lastIndex), which is harmless only after a power loss: \(tear)"
         }
-        return endsEarly || state.commit > lastIndex ? "the log in \(directory) is cut off behind entry \(lastIndex)" : nil
+        return endsEarly || state.commit > lastIndex ? "the log in \(directory) is cut off after entry \(lastIndex)" : nil
     }
 
     /// Earlier entries are in no segment that was read.

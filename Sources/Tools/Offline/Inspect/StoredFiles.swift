@@ -38,7 +38,8 @@ package struct StoredFiles {
             }
         } catch { throw ToolError("\(error)") }
         guard database != nil || member != nil else {
-            throw ToolError(Files.stamp(path) == nil ? "\(path): no such file or directory" : "\(path) is no regular file; save its content in one")
+            throw ToolError(
+                Files.stamp(path) == nil ? "\(path): no such file or directory" : "\(path) is not a regular file; save its content to a regular file")
         }
         let isFile = database == path
         let places = log.isEmpty ? member.map { (isFile ? [] : [path]) + [$0 + "/wal"] } ?? [] : [log]

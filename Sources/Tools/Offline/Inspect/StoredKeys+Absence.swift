@@ -28,6 +28,6 @@ extension StoredKeys {
     /// Signs that mean something to other tools.
     package static func hint(aboutSignsIn typed: [UInt8]) -> String {
         if typed.contains(where: "*?".utf8.contains) { return "; wildcards are taken as they are" }
-        return typed.contains(UInt8(ascii: ",")) ? "; a comma is a part of the key, and makes no list" : ""
+        return typed.contains(UInt8(ascii: ",")) ? "; a comma is a part of the key, not a list separator" : ""
     }
 }

@@ -145,7 +145,7 @@ package final class StoredKeys {
         defer { progress.end() }
         try read(.key) { name, row, place in
             guard let (revision, isDeletion) = RevisionKey.decode(name), let view = try? Mvccpb.KeyValue.View(decoding: row) else {
-                throw ToolError("\(files.path) is damaged: the row at byte \(place) is no change of a key; use another copy")
+                throw ToolError("\(files.path) is damaged: the row at byte \(place) is not a valid change of a key; use another copy")
             }
             progress.add(row.byteCount)
             // A restore with --bump-revision adds a row without a key.

@@ -54,7 +54,7 @@ package final class DataReplacement {
         }
         try Files.makeDirectories(folder)
         guard let lock = try HeldFile.lock(folder + "/lock", [.write, .create]) else {
-            throw ToolError("another restore is at work in \(path); wait until it ends")
+            throw ToolError("another restore is running in \(path); wait until it ends")
         }
         held.append(lock)
         claimed.append(name)
@@ -95,7 +95,7 @@ package final class DataReplacement {
                 }
                 guard Clock.now < limit else {
                     throw ToolError(
-                        "\(name) still runs, and nothing was replaced: stop it, and try again. Only members of this suite stop when asked")
+                        "\(name) still runs, and nothing was replaced: stop it, and try again. Only etcd-swift members stop when asked")
                 }
                 waker.park(until: Clock.now + .milliseconds(50))
             }

@@ -46,7 +46,7 @@ package struct ChangeRecords {
 
     /// Over a whole file, which is checked first.
     init(file: RawSpan, _ expected: Header) throws(ToolError) {
-        guard try Self.header(of: file) == expected else { throw ToolError("it holds other revisions than its name says") }
+        guard try Self.header(of: file) == expected else { throw ToolError("its revisions do not match its name") }
         (position, end) = (Self.headerBytes, file.byteCount - Self.sumBytes)
         var (cursor, revision, hasRow) = (self, expected.after, true)
         while let record = try cursor.next(in: file) {
@@ -70,7 +70,7 @@ package struct ChangeRecords {
     package static func header(of file: RawSpan) throws(ToolError) -> Header {
         let end = file.byteCount - sumBytes
         guard end >= headerBytes, end < fileBytesMax, magic.equals(file._extracting(unchecked: 0, count: magic.count)) else {
-            throw ToolError("it is no file of changes that this release can read")
+            throw ToolError("it is not a file of changes that this release can read")
         }
         guard CRC32C.checksum(file._extracting(unchecked: 0, count: end)) == file.loadBigEndian32(at: end) else {
             throw ToolError("its checksum is wrong")

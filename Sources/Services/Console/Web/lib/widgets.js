@@ -132,9 +132,9 @@ export function explain(error) {
   const user = userName() ? `The user ${escapeBytes(userName())}` : "This user";
   const advice = {
     "permission denied": `${user} has no role that allows this.`,
-    "no leader": freshness.doubt === "cutOff" ? "This member is cut off: use another one's console." : "The cluster page says what to do.",
-    "request timed out": "A change may still take effect: check before you repeat it.",
-    "mvcc: database space exceeded": "Make room on the page Space and load. A compaction gives up the history, so save a snapshot first.",
+    "no leader": freshness.doubt === "cutOff" ? "This member is cut off: use another member's console." : "The cluster page says what to do.",
+    "request timed out": "A change may still take effect: check before you retry it.",
+    "mvcc: database space exceeded": "Make room on the page Space and load. A compaction discards the history, so save a snapshot first.",
   }[error.message];
   const sentence = error.message.replace(/^[a-z](?=[a-z]* )/, (first) => first.toUpperCase()).replace(/[^.?]$/, "$&.");
   return visible(advice ? `${sentence} ${advice}` : sentence, { multiline: true, bytesMax: 2000 });

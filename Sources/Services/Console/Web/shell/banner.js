@@ -87,7 +87,7 @@ function alarmNotice(alarm) {
   const shares = freshness.cluster.members.map(fullness).filter((share) => share > 0);
   const hasRoom = shares.length > 0 && Math.max(...shares) < ROOMY;
   const heading = hasRoom ? "The alarm NOSPACE is raised, although there is room under the quota." : title;
-  if (freshness.doubt) return line("bad", heading, "Mend the above first: nothing can be done about the alarm from here.");
+  if (freshness.doubt) return line("bad", heading, "Fix the problem above first: nothing can be done about the alarm from here.");
   return line("bad", heading, text, pageLink(page, hasRoom ? "What to do" : label));
 }
 
@@ -117,7 +117,7 @@ function otherMembers(isWorthTrying) {
     const label = h("span", areWell ? "Open on " : "Try ", visible(member.name, { bytesMax: 40 }));
     return h("a.button.small", { href: `${origin}/ui/${location.hash}`, title: origin }, label);
   });
-  if (links.length === 0) return areWell && h("span", "Open /ui at the address of a voting member that is well.");
+  if (links.length === 0) return areWell && h("span", "Open /ui at the address of a voting member that is healthy.");
   const isDirect = urlsOf(members.find((member) => member.is_self)).some(({ origin }) => origin === location.origin);
   return [links, !isDirect && h("small.muted", "These are the members' own addresses, which your browser may not reach.")];
 }
@@ -125,7 +125,7 @@ function otherMembers(isWorthTrying) {
 /** @returns {string} */
 function offlineAdvice() {
   return {
-    member: "The cluster may be well: try another member's address.",
+    member: "The cluster may be healthy: try another member's address.",
     proxy: "The cluster may be well: check the proxy.",
   }[session.about.served_by] ?? "If etcdctl has ended, start it again and open its new address.";
 }

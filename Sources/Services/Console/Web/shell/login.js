@@ -32,7 +32,7 @@ async function showLogin() {
   const earlier = session.login?.user;
   const user = h("input", { name: "user", required: true, autocomplete: "username", autocapitalize: "off", spellcheck: "false", value: earlier });
   const password = h("input", { name: "password", type: "password", required: true, autocomplete: "current-password", autofocus: Boolean(earlier) });
-  const reason = earlier ? "Your login has expired. Log in to go on where you were." : "This cluster has authentication enabled.";
+  const reason = earlier ? "Your login has expired. Log in to continue where you left off." : "This cluster has authentication enabled.";
   // The dialog covers the banner and its links.
   const trouble = h("div.stack");
   const drawTrouble = () => {

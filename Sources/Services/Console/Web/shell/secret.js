@@ -26,7 +26,7 @@ export async function openSession(root, secret) {
     } catch (error) {
       failure = error.code === Code.unavailable
         ? "etcdctl does not answer. Start it again."
-        : "This secret is wrong, or has been used. Take the newest address.";
+        : "This secret is wrong, or has been used. Use the newest address.";
     }
   }
 }

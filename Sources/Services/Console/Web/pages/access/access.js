@@ -116,6 +116,6 @@ function ownAccess(access) {
 /** @param {Access} access @returns {HTMLElement} */
 function disabledNotice({ users }) {
   const isPrepared = users.some((user) => user.name === "root" && user.roles.includes("root"));
-  return notice("warn", h("strong", "Authentication is disabled. "), "Every client may do everything, whatever the roles say. To enable it, ",
+  return notice("warn", h("strong", "Authentication is disabled. "), "Every client has full access, regardless of roles. To enable authentication, ",
     !isPrepared && "add the user root with the role root, and ", "run ", h("code", "etcdctl auth enable"), ".");
 }

@@ -68,7 +68,7 @@ function actions(access, user) {
 function editRoles(access, user) {
   const names = [...new Set(["root", ...access.roles.map((role) => role.name), ...user.roles])];
   const lockout = h("label.stack", { hidden: true },
-    notice("bad", h("strong", "You lock yourself out. "), "Without the role root you cannot manage users, nor take this back."),
+    notice("bad", h("strong", "You lock yourself out. "), "Without the role root you cannot manage users or undo this change."),
     h("span.row", h("input", { type: "checkbox", name: "confirmed" }), "Give up my own role root"));
   const boxes = names.map((name) => h("input", { type: "checkbox", checked: user.roles.includes(name) }));
   boxes[0].disabled = isProtected(access, user);
@@ -98,7 +98,7 @@ function setPassword(access, user) {
     title: ["New password for ", visible(user.name)],
     body: [
       h("p.muted", "Clients of this user have to log in again, with the new password."),
-      isSelf(access, user) && !session.login && notice("warn", "etcdctl calls as this user. Start it again with the new password."),
+      isSelf(access, user) && !session.login && notice("warn", "etcdctl connects as this user. Restart it with the new password."),
       passwordFields(),
     ],
     action: "Change password",
@@ -115,8 +115,8 @@ function deleteUser(access, user) {
   return change(access, {
     title: ["Delete the user ", visible(user.name), "?"],
     body: [
-      h("p", "Its clients lose their access at once. Its keys and roles stay."),
-      isSelf(access, user) && notice("bad", h("strong", "You lock yourself out. "), "This is the user as whom you are logged in."),
+      h("p", "Its clients lose their access immediately. Its keys and roles are kept."),
+      isSelf(access, user) && notice("bad", h("strong", "You lock yourself out. "), "You are logged in as this user."),
     ],
     action: "Delete",
     isDangerous: true,

@@ -127,6 +127,6 @@ class ClusterPage {
   #loginNotice() {
     const onclick = () => this.#checkRights(this.#checked);
     const next = this.cluster.has_quorum ? h("button.small", { onclick }, "Log in") : "A login needs a quorum.";
-    return notice("accent", h("div.row", h("span.grow", "Without a login, this page shows only what the metrics tell anyone."), next));
+    return notice("accent", h("div.row", h("span.grow", "Without a login, this page shows only the metrics that anyone can read."), next));
   }
 }

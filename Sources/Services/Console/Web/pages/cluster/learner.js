@@ -34,7 +34,7 @@ export async function addLearner(context) {
     body: [
       h("p.muted", `A learner receives the data but does not vote, so the quorum stays at ${context.cluster.quorum}.`),
       field("Name", input("input", "name", "m4")),
-      field("Peer URL", input("input.mono", "url", "http://10.0.0.4:2380"), "Where the other members reach it. Separate several with commas."),
+      field("Peer URL", input("input.mono", "url", "http://10.0.0.4:2380"), "URLs at which the other members reach the learner, separated by commas."),
     ],
     action: "Add learner",
     signal: context.signal,
@@ -102,18 +102,18 @@ function instructions(cluster, member) {
     processManager(cluster) === "systemd"
       ? h("p", "On its machine, add these settings to ", h("code", "/etc/default/etcd"), ", beside its own listen and client URLs. ",
         "Start it with an empty data directory: ", h("code", "systemctl start etcd"), ".")
-      : h("p", "Start it with an empty data directory and these variables in its environment, beside its own listen and client URLs."),
+      : h("p", "Start it with an empty data directory and these variables in its environment, in addition to its own listen and client URLs."),
     commands(Object.entries(settings).map(([name, value]) => `${name}=${shellWord(value)}`).join("\n")),
   ];
   const withCompose = [
-    h("p", "The Compose files have the service ", h("code", "etcd3"), " for a learner with that host name. It joins by itself if it runs. ",
+    h("p", "The Compose files have the service ", h("code", "etcd3"), " for a learner with that host name. It joins automatically if it is running. ",
       "Otherwise start it, with ", h("code", "-f compose/FILE"), " if you started the cluster with it."),
     commands("docker compose up --detach etcd3"),
   ];
   const isCompose = /^etcd3\b/.test(hostOf(member));
   const [first, second] = isCompose ? [withCompose, onMachine] : [onMachine, withCompose];
   const guess = !member.name && !givenNames.has(member.id) &&
-    notice("accent", "This browser does not know the name that was meant for it, so the settings have its host name. Any free name works.");
+    notice("accent", "This browser does not know the learner's intended name, so the settings use its host name. Any unused name works.");
   return [guess, first, h("details", h("summary", isCompose ? "Without Compose" : "With Compose"), h("div.stack", second))];
 }
 
@@ -137,7 +137,7 @@ function suggestion(cluster) {
 
 /** @param {Cluster} cluster @param {string} name @param {string[]} urls */
 function check(cluster, name, urls) {
-  if (!/^[^,=]+$/.test(name)) throw new Error(`The name "${name}" cannot stand in --initial-cluster. Choose one without commas and equals signs.`);
+  if (!/^[^,=]+$/.test(name)) throw new Error(`The name "${name}" cannot be used in --initial-cluster. Choose one without commas and equals signs.`);
   if (cluster.members.some((member) => member.name === name)) throw new Error(`A member is already named "${name}". Choose another name.`);
   const wrong = urls.find((url) => !/^(https?|unixs?):\/\/[^\s/]+:\d+$/.test(url));
   if (wrong != null) throw new Error(`The peer URL "${wrong}" needs a scheme, a host and a port, and no path, as in http://10.0.0.4:2380.`);

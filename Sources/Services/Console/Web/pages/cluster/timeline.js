@@ -74,7 +74,7 @@ export class Timeline {
     ].flat().filter(Boolean);
     return card({ title: "Timeline", actions },
       !this.#answer && !this.#error && loadingState(2),
-      this.#answer && chosen.length === 0 && h("p.card-body.muted", "No events. A member remembers them until it restarts."),
+      this.#answer && chosen.length === 0 && h("p.card-body.muted", "No events. A member keeps its events until it restarts."),
       chosen.length > 0 && h("ol.events", (rest > 0 ? chosen.slice(0, ROWS_AT_FIRST) : chosen).map((event) => row(event, open))),
       (rest > 0 || remarks.length > 0) && h("footer", h("div.grow", remarks),
         rest > 0 && h("button.small", { onclick: () => this.#change(() => (this.#showsAll = true)) }, `Show ${count(rest)} earlier`)));

@@ -13,7 +13,7 @@ import { answers, isInSplitBrain, isVoter, nameByID, nameOf, processManager, ton
 
 const ALARMS = {
   NOSPACE: "The database has reached its quota, or a disk is nearly full.",
-  CORRUPT: "The members hold different data. The doctor says whose hash differs from the majority's: replace that member.",
+  CORRUPT: "The members hold different data. The doctor shows whose hash differs from the majority's: replace that member.",
 };
 
 /** How to start a member, and how to force a new cluster, by what runs the members. */
@@ -59,7 +59,7 @@ export function verdict(cluster, isStale) {
 
 /** @param {Cluster} cluster @returns {HTMLElement[]} */
 export function alarmNotices(cluster) {
-  const next = cluster.has_quorum ? " Only reads and deletions are served." : " Bring the quorum back first: making room needs it.";
+  const next = cluster.has_quorum ? " Only reads and deletions are served." : " Bring the quorum back first: freeing space requires a quorum.";
   return [...Map.groupBy(cluster.alarms ?? [], (alarm) => alarm.alarm)].map(([alarm, raised]) =>
     notice("bad", h("div.row",
       h("span.grow", h("strong", `Alarm ${alarm} on `, names(raised.map(({ member }) => nameByID(cluster, member))), ". "), ALARMS[alarm],
@@ -86,16 +86,16 @@ export function recoveryCard(cluster) {
   const missing = cluster.members.filter((member) => isVoter(member) && !answers(member));
   const { start, force } = RECOVERY[processManager(cluster)] ?? {};
   const step = (title, ...content) => h("li", h("div.stack", h("p", h("strong", title), " ", content[0]), content.slice(1)));
-  return card({ title: "What to do", note: "An election takes a few seconds. If this stays:" }, h("ol.recovery.card-body",
+  return card({ title: "What to do", note: "An election takes a few seconds. If this persists:" }, h("ol.recovery.card-body",
     step("Start the missing members with their data.",
       [missing.length > 0 && ["No answer comes from ", names(missing.map(nameOf)), ". "], "No acknowledged write is lost this way."],
       start && commands(start)),
-    step("If they run, check the network between them:",
+    step("If they are running, check the network between them:",
       "the peer port, their certificates, and NO_PROXY. The members that you see here may be the ones that are cut off."),
     step("Only if a majority can never come back, force a new cluster.",
-      "Writes that had not reached the survivor are lost, so take the one with the newest log. Keep all other members stopped.",
+      "Writes that had not reached the survivor are lost, so choose the member with the newest log. Keep all other members stopped.",
       h("p", "If several survive, ", h("code", "etcdutl inspect newest DIRECTORY..."),
-        " names it from their data directories: the term of the last entry decides, and then its index."),
+        " identifies that member from the data directories: the term of the last entry decides, and then its index."),
       force
         ? h("details", h("summary", "Commands for the survivor"), commands(force))
         : h("p", "Stop it and copy its data directory. Start it once with ", h("code", "ETCD_FORCE_NEW_CLUSTER=true"), ", then remove that setting."),

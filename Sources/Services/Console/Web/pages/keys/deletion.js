@@ -15,7 +15,7 @@ const KEYS_WITHOUT_TYPING = 100;
 
 /** @param {Store} store @param {import("./store.js").Entry} entry @param {AbortSignal} signal @returns {Promise<boolean>} */
 export async function deleteKey(store, entry, signal) {
-  const undo = store.isV2 ? "The v2 API has no history, so this cannot be undone." : "Its history can bring it back until the next compaction.";
+  const undo = store.isV2 ? "The v2 API has no history, so this cannot be undone." : "You can restore the key from its history until the next compaction.";
   const onSubmit = async () => {
     if ((await compareAndSwap(store, entry.key, null, entry)).isDone) return;
     throw new Error("Somebody else has changed the key meanwhile, so it was not deleted. Close this and look at the new value.");
@@ -89,15 +89,15 @@ function describe(store, prefix, { children, count: total, keys, size: bytes }) 
     h("p", "This deletes ", h("strong", `${plural(keys, "key")} (${size(bytes)})`), store.isV2 ? ": all in the directory " : ": all that begin with ",
       h("code", visible(prefix)), "."),
     children.length > 0 && h("div.card.preview", table(columns, children, () => ""), rest > 0 && h("footer.muted", `and ${count(rest)} more`)),
-    store.isV2 ? notice("warn", "Hidden keys, whose names begin with _, are not listed but go too. The v2 API has no history: this cannot be undone.")
-      : h("p.muted", "Undo can bring them back until the next compaction."),
+    store.isV2 ? notice("warn", "Hidden keys, whose names begin with _, are not listed but are also deleted. The v2 API has no history: this cannot be undone.")
+      : h("p.muted", "Undo can restore them until the next compaction."),
   ];
 }
 
 /** @param {Uint8Array} prefix @param {bigint} revision the last that has the keys */
 function undoAdvice(prefix, revision) {
   return [
-    h("p", "To bring them back later, run this against the same member or proxy before the next compaction. It shows what it would write, and asks."),
+    h("p", "To restore them later, run this against the same member or proxy before the next compaction. It shows what it would write, and asks for confirmation."),
     undoCommands(`etcdctl undo --to ${revision} --keep-new`, prefix),
     h("p.muted", "Keys whose lease has ended by then stay deleted. After a compaction, add ", h("code", "--from BACKUP"), " in place of ",
       h("code", "--to"), "."),

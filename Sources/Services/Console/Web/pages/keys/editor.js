@@ -171,7 +171,7 @@ export class Editor {
 
   #chooseFile() {
     const load = async ([file]) => {
-      if (file.size > FILE_BYTES_MAX) throw new Error(`The file has ${size(file.size)}. The console takes at most ${size(FILE_BYTES_MAX)}.`);
+      if (file.size > FILE_BYTES_MAX) throw new Error(`The file is ${size(file.size)}. The console accepts at most ${size(FILE_BYTES_MAX)}.`);
       this.#setValue(new Uint8Array(await file.arrayBuffer()));
     };
     h("input", { type: "file", onchange: ({ target }) => load(target.files).catch(toastError) }).click();

@@ -19,7 +19,7 @@ export async function exportPrefix(prefix, leaving) {
     title: "Export these keys",
     body: [
       h("p", "The file has all keys", prefix.length > 0 && [" that begin with ", h("code", visible(prefix))], " as of one revision, as text."),
-      h("p.muted", "Secrets are in it unmasked. It is not a backup: it has no history, leases or users."),
+      h("p.muted", "The file contains unmasked secrets. It is not a backup: it has no history, leases or users."),
       mayBeOld && notice("warn", "No quorum confirms these keys, so the file may lack the latest writes."),
     ],
     action: "Export",

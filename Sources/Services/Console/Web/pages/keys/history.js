@@ -160,7 +160,7 @@ export class History {
       fill(preview,
         h("p", base ? "The earlier value is written as a new version." : "The key is created again with its earlier value.",
           base?.lease ? " The key keeps its present lease." : !base && lease ? " It gets its earlier lease." : ""),
-        !base && old.lease !== lease && notice("warn", "The key had a lease that has ended. It will have none, and so will never expire."),
+        !base && old.lease !== lease && notice("warn", "The key had a lease that has ended. The restored key will have no lease, so it will never expire."),
         base && !equal(now.value, then.value) ? diffListing(now, then) : valueListing(then, then.views[0]));
     };
     await drawPreview();
@@ -169,7 +169,7 @@ export class History {
       if (outcome.isDone) return;
       base = outcome.current;
       await drawPreview();
-      throw new Error("Somebody else has changed the key meanwhile, so nothing was written. The preview is now against their change.");
+      throw new Error("Somebody else has changed the key meanwhile, so nothing was written. The preview now compares with their change.");
     };
     const title = `Go back to revision ${count(old.revision)}?`;
     if (!(await dialog({ title, body: preview, action: "Go back", namesCluster: true, isWide: true, onSubmit, signal: this.signal }))) return;

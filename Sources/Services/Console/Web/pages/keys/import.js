@@ -34,7 +34,7 @@ export async function importFile(open, context) {
 
 /** @param {Record<string, any>} values @param {Uint8Array} open @param {AbortSignal} signal */
 async function prepare({ file, prefix: target, source, prune, withoutLease }, open, signal) {
-  if (file.size > FILE_BYTES_MAX) throw new Error(`The file has ${size(file.size)}. The console takes ${size(FILE_BYTES_MAX)}: use etcdctl import.`);
+  if (file.size > FILE_BYTES_MAX) throw new Error(`The file is ${size(file.size)}. The console accepts at most ${size(FILE_BYTES_MAX)}: use etcdctl import.`);
   const bytes = (text) => (text ? unescapeBytes(text) : null);
   const read = async (flags) => {
     const path = href("import", { name: file.name, prefix: bytes(target), "source-prefix": bytes(source), prune, ...flags }).slice("#/".length);
@@ -44,7 +44,7 @@ async function prepare({ file, prefix: target, source, prune, withoutLease }, op
   const { keys, prefix, warnings, may_be_partial: mayBePartial } = await (target ? read({}) : readInto(open, read, Boolean(prune)));
   const plan = await new Plan({ wanted: keys, prefix: prune ? prefix : null, mode: "exact", dropsLostLeases: Boolean(withoutLease) }).compare(signal);
   const doubt = prefix.length === 0 ? "The prefix is empty, so every key of the cluster that the file lacks is deleted."
-    : mayBePartial && "The file may have only some of the keys under its prefix. Go on only if it has all that are to stay.";
+    : mayBePartial && "The file may have only some of the keys under its prefix. Continue only if it has every key that you want to keep.";
   const texts = {
     title: "Import these keys?", warnings, doubt: plan.lists.delete.length > 0 && doubt,
     source: [h("code", visible(file.name)), prefix.length > 0 && [" into ", h("code", visible(prefix))]],
@@ -66,10 +66,10 @@ async function readInto(open, read, prunes) {
   if (inside === whole.keys.length && (!prunes || startsWith(whole.prefix, open))) return whole;
   const [from, to] = [whole.prefix, open].map((prefix) => `"${escapeBytes(prefix)}"`);
   if (inside === 0 && startsWith(open, whole.prefix)) {
-    throw new Error(`The file has no key under ${to}, which is open. Name a place in "Put the keys under", or import from "All keys".`);
+    throw new Error(`The file has no key under the open prefix ${to}. Enter a prefix in "Put the keys under", or import from "All keys".`);
   }
   const placed = await read(inside > 0 ? { "source-prefix": open } : { prefix: open });
-  const warning = inside > 0 ? `The file has more than ${to}, which is open. Only the keys under it are taken.`
-    : `The file has the keys of ${from}. They are put under ${to}, which is open.`;
+  const warning = inside > 0 ? `The file also has keys outside the open prefix ${to}. Only the keys under that prefix are imported.`
+    : `The file has the keys of ${from}. They are put under the open prefix ${to}.`;
   return { ...placed, warnings: [warning, ...placed.warnings] };
 }

@@ -25,7 +25,7 @@ const REASONS = {
   busy: "There are too many changes to follow one by one.",
   refused: "You may not watch all keys with this prefix.",
   broken: "The watch has ended, and is tried again.",
-  held: "Changes do not arrive: a proxy may buffer them.",
+  held: "Changes are not arriving: a proxy may be buffering them.",
   lent: "Changes are not followed one by one while earlier ones are listed.",
   v2: "The v2 keys are not watched.",
 };

@@ -71,7 +71,7 @@ export async function carryOut(plan, { title, source, deletionNote, warnings = [
     h("p", wrote(), before()),
     keyTable(plan, ["conflict", "tooLarge", "leaseGone"]),
     conflict.length > 0 && notice("bad", `${plural(conflict.length, "key")} changed by somebody else since the preview, and not overwritten.`),
-    tooLarge.length > 0 && notice("bad", `${plural(tooLarge.length, "key")} too large for this cluster or a proxy before it. Try etcdctl.`),
+    tooLarge.length > 0 && notice("bad", `${plural(tooLarge.length, "key")} too large for this cluster or a proxy in front of it. Try etcdctl.`),
   ];
   const undo = mayUndo && plan.revisionBefore ? "Undo this…" : undefined;
   const heading = plan.written === plan.count ? "All changes are written" : "Not all changes are written";

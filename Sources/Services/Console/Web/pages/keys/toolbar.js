@@ -34,7 +34,7 @@ export class Toolbar {
       h("h1", "Keys"), session.about.has_v2 && h("nav.segments", { "aria-label": "API" }, api("v3", null), api("v2", "v2")), h("span.grow"),
       place.mayCreate && h("a.button.primary", { href: place.keyHref(null, { new: 1 }) }, icon("plus"), "New key"));
     const [tone, label, reason] = live.mode === "off" ? [] : freshness.doubt ? ["bad", "Possibly old"] : live.tree.root.error ? []
-      : freshness.isLate ? ["warn", "Not confirmed", "The server's last proof is more than four seconds old."] : {
+      : freshness.isLate ? ["warn", "Not confirmed", "The server last confirmed this data more than four seconds ago."] : {
         starting: ["neutral", "Connecting"],
         watching: live.isBehind ? ["warn", "List delayed", "A large folder is counted less often. Values are up to date."] : ["good", "Live"],
         polling: ["neutral", "Polling", live.reason],
@@ -59,7 +59,7 @@ export class Toolbar {
   async askForPrefix() {
     const { place } = this;
     const input = (name, bytes) => h("input.mono", { name, value: escapeBytes(bytes), spellcheck: "false", autocomplete: "off" });
-    const hint = place.store.isV2 ? "A directory or a key." : "Any beginning of a key. In a large folder, add the first letters of a name.";
+    const hint = place.store.isV2 ? "A directory or a key." : "Any key prefix. In a large folder, add the first letters of a name.";
     const onSubmit = async (values) => {
       const separator = unescapeBytes(values.separator ?? "");
       if (separator.length > SEPARATOR_BYTES_MAX) throw new Error(`The separator has ${separator.length} bytes; at most 64 are possible.`);
@@ -68,7 +68,7 @@ export class Toolbar {
     };
     const body = [
       field("Prefix", input("prefix", place.prefix), hint),
-      !place.store.isV2 && field("Separator", input("separator", place.separator), "What divides keys into folders, such as / or :"),
+      !place.store.isV2 && field("Separator", input("separator", place.separator), "The separator that divides keys into folders, such as / or :"),
     ];
     const address = await dialog({ title: "Go to a prefix", body, action: "Go", onSubmit, signal: place.page.signal });
     if (address) location.assign(address);

@@ -22,7 +22,7 @@ export async function undoPrefix(prefix, live, context) {
   const asking = new AbortController();
   const input = h("input.mono", { name: "to", required: true, inputmode: "numeric", autocomplete: "off" });
   const body = [
-    h("p", prefix.length ? ["The keys that begin with ", h("code", visible(prefix))] : "All keys", " become what they were. A preview comes first."),
+    h("p", prefix.length ? ["The keys that begin with ", h("code", visible(prefix))] : "All keys", " are reverted. A preview comes first."),
     recentChanges(prefix, live, (revision) => (input.value = revision), asking.signal),
     field("Go back to revision", input),
     option("radio", "mode", "exact", "Exactly as it was", null, true),
@@ -31,7 +31,7 @@ export async function undoPrefix(prefix, live, context) {
     leaseOption(),
   ];
   const onSubmit = ({ to, mode, withoutLease }) => {
-    if (!/^[1-9][\d,]{0,22}$/.test(to.trim())) throw new Error(`"${to}" is not a revision. Give a number from 1 on, or choose a change in the list.`);
+    if (!/^[1-9][\d,]{0,22}$/.test(to.trim())) throw new Error(`"${to}" is not a revision. Enter a number of at least 1, or choose a change in the list.`);
     return planUndo(prefix, to.trim().replaceAll(",", ""), mode, Boolean(withoutLease), context.signal);
   };
   const { signal } = context;
@@ -61,7 +61,7 @@ export function undoCommands(start, prefix) {
 function roomAdvice({ prefix, since, mode, dropsLostLeases }) {
   const flags = [`--from before-undo.db --to ${since}`, mode !== "exact" && `--${mode}`, dropsLostLeases && "--without-lease"].filter(Boolean);
   return [
-    h("p", h("strong", `Do not compact yet: that would give up revision ${since}. `), "Save a snapshot, then make room, and go on from the file:"),
+    h("p", h("strong", `Do not compact yet: that would discard revision ${since}. `), "Save a snapshot, then make room, and go on from the file:"),
     undoCommands(`etcdctl snapshot save before-undo.db\n# Now make room.\netcdctl undo ${flags.join(" ")}`, prefix),
   ];
 }

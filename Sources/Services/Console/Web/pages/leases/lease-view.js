@@ -24,7 +24,7 @@ export class LeaseView {
   /** @returns {Promise<void>} */
   async load() {
     const [, sign, digits] = this.#text.match(/^(-?)([\da-f]{1,16})$/i) ?? [];
-    if (!digits) throw new Error(`The address names the lease "${this.#text}", but an ID has up to 16 hexadecimal digits.`);
+    if (!digits) throw new Error(`The URL specifies the lease "${this.#text}", but an ID has up to 16 hexadecimal digits.`);
     const id = BigInt.asIntN(64, BigInt(`0x${digits}`) * (sign ? -1n : 1n));
     this.#lease = await loadLease(id, this.#context.signal, this.#lease);
   }

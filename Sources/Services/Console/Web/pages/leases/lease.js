@@ -99,7 +99,7 @@ function preview({ id, keys }) {
   if (keys.length === 0) return h("p", "It has no keys. Its client can no longer renew it.");
   const more = keys.length - PREVIEWED_KEYS_MAX;
   return [
-    h("p", `This deletes ${plural(keys.length, "key")} at once, and its client can no longer renew it.`),
+    h("p", `This deletes ${plural(keys.length, "key")} immediately, and its client can no longer renew it.`),
     h("ul.doomed.mono", keys.slice(0, PREVIEWED_KEYS_MAX).map((key) => h("li", visible(key))), more > 0 && h("li.muted", `and ${count(more)} more`)),
     keys.some((key) => lockName(key, id)) &&
       notice("warn", "It holds or waits for a lock. A lock that it holds goes to the next waiter, even if the holder is still at work."),

@@ -24,7 +24,7 @@ export async function compact(revision, bytes, maySave, signal) {
     title: `Compact the history before revision ${count(revision)}?`,
     body: [
       h("p", h("strong", bytes == null ? "It frees the space of all old versions. " : `It frees about ${size(bytes)} on each member. `),
-        "The present keys and values stay as they are."),
+        "The current keys and values stay as they are."),
       notice("warn", h("strong", "This cannot be undone. It gives up:"), h("ul.losses",
         h("li", "the old versions of all keys, also outside the prefix that is shown"),
         h("li", "the undo of earlier changes and deletions"),
@@ -60,9 +60,9 @@ export async function defragment(members, signal) {
   const isDone = await dialog({
     title: members.length > 1 ? "Defragment the members, one at a time?" : "Defragment the member?",
     body: [
-      h("p", "Each writes its database anew, and gives the unused pages back to its disk. It needs room for a copy. No data or history is lost."),
+      h("p", "Each member rewrites its database and releases the unused pages. It needs disk space for a copy. No data or history is lost."),
       progress,
-      members.some((member) => member.is_official) && notice("warn", "A Go member serves nothing while it is defragmented."),
+      members.some((member) => member.is_official) && notice("warn", "An upstream member serves nothing while it is defragmented."),
     ],
     action: "Defragment",
     namesCluster: true,

@@ -74,7 +74,7 @@ export class Database {
         ? { name: "history", title: "History, estimated", bytes: history, hint: "Old versions of the keys that were written most often" }
         : { name: "history", title: "History", bytes: history, hint: "Old versions and deleted keys" }),
       { name: "rest", title: restTitle, bytes: rest, hint: "Includes indexes, leases, users and partly filled pages" },
-      member.is_official && { name: "unused", title: "Unused pages", bytes: unusedBytes(member), hint: "A Go member counts them towards its quota" },
+      member.is_official && { name: "unused", title: "Unused pages", bytes: unusedBytes(member), hint: "An upstream member counts them towards its quota" },
       Number(member.quota) > 0 &&
         { name: "free", title: "Free", bytes: Math.max(0, Number(member.quota) - usedBytes(member)), hint: "Left until writes are refused" },
     ].filter(Boolean);
@@ -98,17 +98,17 @@ export class Database {
     const countsUnused = members.some((member) => member.is_official);
     return [
       cure(history == null ? "A compaction frees the history." : history > 0 ? `A compaction frees about ${size(history)}.` : "There is no history.",
-        history !== 0 && (hasQuorum ? "It gives up all old versions, and with them the undo of earlier changes." : "It needs a quorum."),
+        history !== 0 && (hasQuorum ? "It discards all old versions, and with them the undo of earlier changes." : "It needs a quorum."),
         "Compact", mayMaintain && hasQuorum && history !== 0, isShort && isMostlyHistory,
         () => compact(usage?.revision ?? freshness.cluster.revision, history, this.#rights.has("snapshot"), this.#signal)),
       cure(`A defragmentation frees ${members.length > 1 ? "up to" : "about"} ${size(unused)} of ${members.length > 1 ? "each" : "the"} disk.`,
-        countsUnused ? "A Go member needs it after a compaction, and serves nothing meanwhile."
-          : "It gives up no data, and makes no room under the quota.",
+        countsUnused ? "An upstream member needs it after a compaction, and serves nothing meanwhile."
+          : "It discards no data, and makes no room under the quota.",
         "Defragment", mayMaintain, isShort && countsUnused && unused > Number(members[0].db_size) / 2, () => defragment(members, this.#signal)),
       isShort && share >= ROOMY && history != null && !isMostlyHistory && cure("Live data takes most of the space.",
         "Raise --quota-backend-bytes on all members. Otherwise delete keys that are not needed, and then compact."),
       full.length > 0 && share < ROOMY && cure("There is room under the quota, but the alarm still stops writes.",
-        "It stays if a disk is nearly full, or if a Go member or an operator has raised it.",
+        "The alarm remains if a disk is nearly full, or if an upstream member or an operator has raised it.",
         "Disarm", canWrite() && this.#rights.isRoot && hasQuorum, true, () => disarm(full, this.#signal)),
     ];
   }

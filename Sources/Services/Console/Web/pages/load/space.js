@@ -77,14 +77,14 @@ function summary({ keys, live, history, hasHistory, isEstimate }) {
 
 /** @returns {HTMLElement} */
 function estimateNote() {
-  return h("footer.muted", "These members do not sum their history. It is estimated for the keys that were written most often, and not for deleted keys.");
+  return h("footer.muted", "These members do not report history size. It is estimated for the keys that were written most often, and not for deleted keys.");
 }
 
 /** @param {Usage} usage @param {string} measure @returns {HTMLElement} */
 function nothing({ hasHistory, isEstimate }, measure) {
   if (measure !== "history") return emptyState("load", "No keys here", "Keys appear here by their size.");
   if (hasHistory && !isEstimate) return emptyState("clock", "No history here", "These keys have no old versions.");
-  return emptyState("clock", "The history is not known", "Go members, earlier releases and snapshot files do not sum it.");
+  return emptyState("clock", "The history is not known", "Upstream members, earlier releases and snapshot files do not report this size.");
 }
 
 /** A folder leads further into the treemap, and a key to its value. @param {View} view */

@@ -27,7 +27,7 @@ export function showTraffic(view) {
   const request = { prefix: toBase64(prefix), separator: toBase64(separator), seconds: chosen.seconds, limit: ROWS_MAX };
   const onError = (error) => {
     if (error.code !== Code.unimplemented) throw error;
-    return h("div.card", emptyState("load", "These members do not count their traffic", "The official etcd keeps no such numbers."));
+    return h("div.card", emptyState("load", "These members do not count their traffic", "Upstream etcd does not collect these statistics."));
   };
   keepFresh(body, (options) => post("top", request, options).then((top) => lists(view, top), onError), signal);
 }
@@ -44,7 +44,7 @@ function lists(view, top) {
     top.members_answered < top.members &&
       notice("warn", `Only ${top.members_answered} of ${plural(top.members, "member")} answered. The clients of the others are missing here.`),
     list("Busiest prefixes", "Prefix or key", top.prefixes, (row) => prefixLink(view, row), note),
-    top.partial ? notice("neutral", "This covers only the keys that you may read. Users and addresses are shown to root alone.") : [
+    top.partial ? notice("neutral", "This covers only the keys that you may read. Users and addresses are shown only to root.") : [
       list("Busiest users", "User", top.users, plain, scope, "No client with a login has read or written in this period."),
       list("Busiest addresses", "Address", top.addresses, plain, scope),
     ],

@@ -138,7 +138,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value | humanize }} writes per second on {{ $labels.instance }} are not committed in time"
-          action: Look for elections and slow disks, and see docs/operate/failover.md#when-a-member-works-only-in-part.
+          action: Look for elections and slow disks, and see docs/operate/failover.md#partial-failures.
 
       - alert: etcdHighFsyncDurations
         expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~".*etcd.*"}[5m])) > 0.5
@@ -367,7 +367,7 @@ groups:
           summary: "{{ $labels.instance }} of {{ $labels.job }} is fenced and not serving after a forced failover to another site"
           action: >-
             Keep the member's data, which may contain the last writes before the failover. Start all members of its site, and let them rejoin
-            (docs/operate/sites.md#the-way-back).
+            (docs/operate/sites.md#failback).
 
       # The proxy and the other services count them too, whatever their job is called.
       - alert: etcdLogLinesDropped

@@ -1,6 +1,6 @@
 import EtcdBase
 
-/// Names a write that `etcd-proxy` forwards, so that any member can tell what became of it (ARCHITECTURE §5.11).
+/// Names a write that `etcd-proxy` forwards, so that any member can tell what became of it (ARCHITECTURE §5.4).
 ///
 /// It precedes the request's protobuf bytes, and begins with a zero byte. That is no valid tag, so a server which does not know this form refuses the
 /// request without running it.

@@ -81,7 +81,7 @@ package struct ClusterAnswers {
         guard isSplitBetweenSites else { return Self.cureForForcedSplit }
         return
             "Keep clients away from the old site, and repair the link between the sites, which fences the "
-            + "old site. See docs/operate/sites.md, \"The old site is shut out\"."
+            + "old site. See docs/operate/sites.md, \"The old site is fenced\"."
     }
 
     private static let cureForForcedSplit: String =

@@ -36,7 +36,7 @@ def logs(engine):
     return "\n".join(f"{name}:\n{engine.run('docker', 'logs', '--tail=6', name).stderr}" for name in names)
 
 
-def stories(page="README.md", heading="Three stories"):
+def stories(page="README.md", heading="Three examples"):
     """The commands, each with a pattern of its output. Ids and times may be others, and an ellipsis stands for any text."""
     section = (paths.ROOT / page).read_text().split(f"\n## {heading}\n")[1].split("\n## ")[0]
     for command, shown in re.findall(r"^    \$ ((?:.*\\\n)*.+)\n((?:    [^$].*\n)*)", section, re.M):

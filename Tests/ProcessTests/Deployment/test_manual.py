@@ -54,8 +54,8 @@ SCENARIOS = {
         crash("m2"), "m2$ rm -r /var/lib/etcd/m2/member/wal", "recovery.md#replace-a-member", voters(3), ALL_HAVE_THE_KEY,
     ],
     "two sites": [
-        *CLUSTER, "sites.md#name-the-sites", "sites.md#add-the-standby", "sites.md#move-to-the-other-site", crash("m1,m2,m3"), "sites.md#take-over",
-        "sites.md#the-old-site-is-shut-out", "sites.md#the-way-back", "ops$ etcdctl get hello\nhello\nwest",
+        *CLUSTER, "sites.md#name-the-sites", "sites.md#add-the-standby", "sites.md#switchover", crash("m1,m2,m3"), "sites.md#forced-failover",
+        "sites.md#the-old-site-is-fenced", "sites.md#failback", "ops$ etcdctl get hello\nhello\nwest",
     ],
     "looking inside": [
         *CLUSTER, ALL_HAVE_THE_KEY, "backups.md#save-a-snapshot", "inspect.md#summary", "inspect.md#keys-and-values", "inspect.md#space",
@@ -63,7 +63,7 @@ SCENARIOS = {
     ],
     "failover": [
         *CLUSTER, "failover.md#how-many-members-may-fail", "failover.md#ask-before-stopping-a-member", KEEP_WRITING, "failover.md#choose-the-leader",
-        "failover.md#a-learner-that-serves-and-a-spare", voters(3), "failover.md#choose-the-election-timeout",
+        "failover.md#serving-learners-and-spares", voters(3), "failover.md#choose-the-election-timeout",
     ],
     "the majority is lost": [
         *CLUSTER, ALL_HAVE_THE_KEY, crash("m2,m3"), "recovery.md#no-leader", "recovery.md#force-a-new-cluster", voters(1, "m1"),
@@ -72,10 +72,10 @@ SCENARIOS = {
     "security": [
         *CLUSTER, "security.md#make-certificates", "security.md#tls-for-clients", "security.md#tls-between-members",
         "ops$ etcdctl member list | grep -c 'https://.*:2380, https://'\n3", "security.md#renew-certificates", "security.md#users-and-roles",
-        "ops$ ! ETCDCTL_USER=alice:$(cat alice.password) etcdctl get hello\n…permission denied…", "security.md#rights-below-root",
+        "ops$ ! ETCDCTL_USER=alice:$(cat alice.password) etcdctl get hello\n…permission denied…", "security.md#rights-for-non-root-users",
         "security.md#audit-log", "recovery.md#the-root-password-is-lost", "ops$ ETCDCTL_USER=root:NEW-PASSWORD etcdctl user list\nalice\nroot",
     ],
-    "usage": [*CLUSTER, "usage.md#which-prefix-takes-the-space", "usage.md#find-a-text", "usage.md#who-is-busiest", "usage.md#the-calls"],
+    "usage": [*CLUSTER, "usage.md#which-prefix-takes-the-space", "usage.md#search-keys-and-values", "usage.md#who-is-busiest", "usage.md#api"],
     "discovery": [SETTINGS, "discovery.md#with-a-token", voters(3)],
     "undo and export": [
         *CLUSTER, "undo.md#undo-a-deletion", "undo.md#undo-from-a-snapshot-or-backup", "export.md#export-a-prefix", "export.md#import-it",
@@ -85,7 +85,7 @@ SCENARIOS = {
     "quotas": [*CLUSTER, "quotas.md#set-a-quota"],
     "from etcd and back": [
         "m1,m2,m3$ ln -sf /srv/go/etcd /usr/local/bin/etcd", *CLUSTER, "upgrades.md#from-etcd", ALL_HAVE_THE_KEY,
-        "upgrades.md#roll-back-a-trial", ALL_HAVE_THE_KEY, "upgrades.md#from-etcd", "upgrades.md#finish-the-move", "upgrades.md#to-a-newer-release",
+        "upgrades.md#roll-back-a-trial", ALL_HAVE_THE_KEY, "upgrades.md#from-etcd", "upgrades.md#finish-the-migration", "upgrades.md#to-a-newer-release",
         "upgrades.md#scripts-that-read-etcdctls-output",
         "ops$ etcdctl put since takeover", "upgrades.md#back-to-etcd", "m1,m2,m3$ etcd --version | grep '^Go Version'", ALL_HAVE_THE_KEY,
         "ops$ etcdctl get since\nsince\ntakeover",

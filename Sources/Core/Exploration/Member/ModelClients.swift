@@ -1,7 +1,7 @@
 import EtcdBase
 import Raft
 
-/// The requests that wait at one member. Writes are proposed, and proposed again, by the replica's rule (ARCHITECTURE §5.11).
+/// The requests that wait at one member. Writes are proposed, and proposed again, by the replica's rule (ARCHITECTURE §5.4).
 struct ModelClients {
     struct Flight {
         var data: Bytes

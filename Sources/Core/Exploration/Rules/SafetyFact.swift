@@ -45,7 +45,7 @@ enum SafetyFact: Hashable {
         }
     }
 
-    /// The old site can overrule a takeover until it is confirmed (ARCHITECTURE §5.16).
+    /// The old site can overrule a takeover until it is confirmed (ARCHITECTURE §5.5).
     private func mayOverrule(_ takeover: ModelStore.Takeover) -> Bool {
         guard case .leads(let term, let member, _) = self else { return false }
         return !takeover.isConfirmed && term > takeover.position.term && !takeover.voters.contains(member)

@@ -1,6 +1,6 @@
 import EtcdBase
 
-/// Proposals whose fate becomes certain (ARCHITECTURE §5.11).
+/// Proposals whose fate becomes certain (ARCHITECTURE §5.4).
 ///
 /// A *fence* is an entry without data. Every term begins with one, and any member can ask for another. A *fenced proposal* names a log index, and is
 /// appended only by the leader of its term, and only if no fence follows that index. So a member that applies a later fence, and has not applied

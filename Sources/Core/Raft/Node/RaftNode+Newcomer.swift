@@ -1,6 +1,6 @@
 import EtcdBase
 
-/// A single voter stays its own quorum until the second voter, the *newcomer*, has started (ARCHITECTURE §5.11). So an addition with a wrong address
+/// A single voter stays its own quorum until the second voter, the *newcomer*, has started (ARCHITECTURE §5.4). So an addition with a wrong address
 /// stops nothing, and can be corrected or taken back.
 ///
 /// This is safe because any two quorums still overlap. The newcomer needs both votes, so each quorum contains the first voter, as each did before the

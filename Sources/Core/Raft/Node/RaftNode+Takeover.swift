@@ -9,7 +9,7 @@ struct PendingTakeover: Sendable {
     var index: LogIndex = .zero
 }
 
-/// Some members go on without a quorum of the voters, because a person says so (ARCHITECTURE §5.16).
+/// Some members go on without a quorum of the voters, because a person says so (ARCHITECTURE §5.5).
 ///
 /// They hold an ordinary election among themselves. The winner's first entry makes them the voters, and is committed by a majority of them. So two
 /// takeovers by the same members cannot both succeed. An attempt that fails leaves nothing but a later term and entries that are not committed.

@@ -1,7 +1,7 @@
 import EtcdBase
 import EtcdWire
 
-/// What became of the tracked calls that were applied lately, whichever member had them (ARCHITECTURE §5.11).
+/// What became of the tracked calls that were applied lately, whichever member had them (ARCHITECTURE §5.4).
 ///
 /// It is in memory only, and bounded by size and age. Adding is cheap, because every write through a proxy does it on every member. The table by which
 /// outcomes are found is built when the first one is asked for.

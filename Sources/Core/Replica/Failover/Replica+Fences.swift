@@ -2,7 +2,7 @@ import EtcdBase
 import EtcdWire
 import Raft
 
-/// No write is left in doubt: a proposal that a fence has overtaken is proposed again (ARCHITECTURE §5.11).
+/// No write is left in doubt: a proposal that a fence has overtaken is proposed again (ARCHITECTURE §5.4).
 extension Replica {
     mutating func applyFence(_ entry: Entry) {
         if entry.term > state.appliedTerm { leaseLeadership.noteEnd(of: state.appliedTerm, now: now) }

@@ -3,7 +3,7 @@ import EtcdWire
 import MVCC
 import Raft
 
-/// Writes of `etcd-proxy`, whose outcome any member can tell (ARCHITECTURE §5.11). Decides what a proxy is told about a call, and when. Owned by the
+/// Writes of `etcd-proxy`, whose outcome any member can tell (ARCHITECTURE §5.4). Decides what a proxy is told about a call, and when. Owned by the
 /// replica's thread.
 ///
 /// A tracked call is run only if no fence lies between the index that it names and its entry. So this member never proposes one again: it refuses

@@ -7,7 +7,7 @@ struct HeldProposal {
     var deadline: Instant
 }
 
-/// Proposals that Raft has taken and whose clients may still wait, kept so that they can be proposed again if they are lost (ARCHITECTURE §5.11).
+/// Proposals that Raft has taken and whose clients may still wait, kept so that they can be proposed again if they are lost (ARCHITECTURE §5.4).
 ///
 /// It holds only proposals whose loss can become certain. Above `bytesMax` the oldest are forgotten, and their clients time out if they are lost.
 struct ProposalsInFlight {

@@ -4,7 +4,7 @@ import EtcdWire
 import MVCC
 import Raft
 
-/// The turn and the tick of the sites, and what a leader does for its standby (ARCHITECTURE §5.16).
+/// The turn and the tick of the sites, and what a leader does for its standby (ARCHITECTURE §5.5).
 extension Replica {
     /// A standby gets the entries of so long a time in one message, so that a write costs the leader no work for it.
     private static var standbyInterval: Interval { .milliseconds(10) }

@@ -1,7 +1,7 @@
 import EtcdBase
 import Raft
 
-/// The five fields of raftpb.Message that also carry a `Message.Detail`, in kinds for which etcd leaves them empty (ARCHITECTURE §5.11).
+/// The five fields of raftpb.Message that also carry a `Message.Detail`, in kinds for which etcd leaves them empty (ARCHITECTURE §5.4).
 ///
 /// | kind | logTerm | index | commit | reject | rejectHint |
 /// | --- | --- | --- | --- | --- | --- |

@@ -4,7 +4,7 @@ import EtcdHTTP
 import EtcdPlatform
 import EtcdWire
 
-/// Finds out what became of a write whose member is gone, by asking the other members one after the other (ARCHITECTURE §5.11). Loop's thread.
+/// Finds out what became of a write whose member is gone, by asking the other members one after the other (ARCHITECTURE §5.4). Loop's thread.
 final class CallInquiry: GRPCClientCallHandler, TimerHandler {
     private let channel: Channel
     private let head: GRPCRequestHead

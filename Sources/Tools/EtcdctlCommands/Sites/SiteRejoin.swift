@@ -100,7 +100,7 @@ struct SiteRejoin {
                         ? "no member that answers knows of a takeover, so none has to rejoin. If there was one, check the link between the sites"
                         : "no news of the takeover has reached \(client.labels(unaware)). Check the peer ports "
                             + "between the sites. A site that was bootstrapped again never gets it: see "
-                            + "docs/operate/sites.md, \"The old site is shut out\". Nothing was changed"
+                            + "docs/operate/sites.md, \"The old site is fenced\". Nothing was changed"
                 )
             }
             client.pause(.milliseconds(200))

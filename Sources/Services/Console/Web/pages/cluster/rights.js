@@ -1,4 +1,4 @@
-// The user's rights on the cluster as a whole. A right below root is a permission to read exactly one key (docs/operate/security.md, "Rights below root").
+// The user's rights on the whole cluster. A non-root right is a permission to read exactly one key (docs/operate/security.md, "Rights for non-root users").
 
 import { toBase64, toBytes } from "../../lib/bytes.js";
 import { authStatus, ownRoles } from "../../lib/rights.js";

@@ -13,7 +13,7 @@ struct ClusterRecordTests {
             "backup-failure": "why",
         ]
         let record = try #require(ClusterRecord(fields: stored))
-        #expect(record.fields == stored)
+        #expect(record.fields.filter { !$0.value.isEmpty } == stored)
         #expect(record.reports[0]?.data?.index == 70)
     }
 
@@ -32,5 +32,11 @@ struct ClusterRecordTests {
         let settings = try PodSettings(statefulSet: "etcd", name: "etcd-1", peerURLs: [TransportURL("http://etcd-1.here:2380")], dataDirectory: "/d")
         #expect(settings.pod(at: ["http://etcd-4.here:2380"]) == 4)
         #expect(settings.pod(at: ["http://etcd-4.there:2380"]) == nil)
+    }
+
+    @Test func `the optional fields are read and written`() throws {
+        let report = "uid=a state=idle cluster=c1 member=1 voters=1 term=2 index=9 commit=8 copy=true"
+        let stored = ["cluster": "c1-2", "survivor": "1", "survivor-index": "9", "has-root-password": "true", "pod-0": report]
+        #expect(try #require(ClusterRecord(fields: stored)).fields.filter { !$0.value.isEmpty } == stored)
     }
 }

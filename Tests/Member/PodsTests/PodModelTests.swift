@@ -73,6 +73,7 @@ struct PodModelTests {
         let search = PodSearch(scenario)
         #expect(search.violations.map(\.description) == [])
         #expect(search.isComplete)
+        print("\(scenario.name): \(search.states) states")
     }
 
     // MARK: Planted mistakes

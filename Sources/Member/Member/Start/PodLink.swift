@@ -125,6 +125,7 @@ extension PodLink: PodMember {
             var data = VolumeData(cluster: found.clusterID, member: found.memberID, voters: Set(voters))
             data.term = (found.entries.last?.term ?? found.base.term).rawValue
             data.index = (found.entries.last?.index ?? found.base.index).rawValue
+            data.commit = found.state.commit.rawValue
             let ownURLs: [String] = members.first { $0.id == found.memberID }?.peerURLs ?? []
             data.isCopy = settings.isCopy(ownURLs: ownURLs, all: members.flatMap(\.peerURLs))
             return data

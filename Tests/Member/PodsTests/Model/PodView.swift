@@ -85,6 +85,7 @@ struct PodView: Hashable {
         data.isCopy = disk.isCopy
         data.term = 1
         data.index = UInt64(Int.bitWidth - disk.log.leadingZeroBitCount)
+        data.commit = data.index
         return data
     }
 

@@ -391,7 +391,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot load its changed {{ $labels.certificate }} certificate files and is still using the previous files"
-          action: The log says what is wrong. Correct the files before the next restart, or the member will fail to start.
+          action: The log says what is wrong. Correct the files before the next restart, or the process will fail to start.
 
       - alert: etcdRollbackAtRisk
         expr: etcd_swift_rollback_risk{job=~".*etcd.*"} > 0

@@ -137,7 +137,7 @@ package enum EtcdFlags {
         .init("quota-backend-bytes", .int, "0", "Database and history", "Database size at which writes are rejected (0: 2 GiB; negative: no limit)."),
         .init(
             "auto-compaction-mode", .string, "periodic", "Database and history",
-            "Unit of --auto-compaction-retention: time (periodic) or revisions (revision)."),
+            "What --auto-compaction-retention measures: time (periodic) or revisions (revision)."),
         .init(
             "auto-compaction-retention", .string, "0", "Database and history",
             "Revision history to keep: a number of hours, a duration such as 30m, or a number of revisions (0: keep all)."),

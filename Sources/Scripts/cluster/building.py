@@ -26,7 +26,7 @@ def build(cluster: Cluster) -> None:
         sources = [ROOT / "Package.swift", *(file for file in (ROOT / "Sources").rglob("*") if file.is_file() and file.suffix != ".pyc")]
         missing = not all(program.exists() for program in built)
         if missing and not shutil.which("swift") and cluster.engine.has_image():
-            say("nothing was built here, and there is no Swift toolchain: the image is taken as it is")
+            say("nothing was built here, and there is no Swift toolchain: the existing image is used")
             return cluster.engine.prepare()
         old = not missing and max(file.stat().st_mtime for file in sources) > min(program.stat().st_mtime for program in built)
         if old:

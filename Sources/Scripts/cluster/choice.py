@@ -85,7 +85,7 @@ def is_local(asked: str, begun: str) -> bool:
 def choose_topology(values: dict[str, str], founded: str) -> Topology:
     """`founded` is the name of the compose file with which the cluster was founded; the verbs need not repeat what `make up` was told."""
     if founded and founded not in WAYS:
-        sys.exit(f"the cluster was started with {founded}.yml, which is none of the files in compose/; these verbs do not know its members")
+        sys.exit(f"the cluster was started with {founded}.yml, which is none of the files in compose/; these make targets do not know its members")
     bootstrap, tls = WAYS[founded or "static"]
     topology = choose(values | {"BOOTSTRAP": values.get("BOOTSTRAP") or bootstrap, "TLS": values.get("TLS") or tls})
     if founded and topology.way != founded:

@@ -187,7 +187,7 @@ class Containers:
         fetch = ["run", "--rm", "--no-deps", "-T", "backup", "etcd-backup", "fetch", "--at", moment, "-"]
         identity = os.environ.get("ETCD_BACKUP_IDENTITY")
         if identity and not os.access(identity, os.R_OK):
-            sys.exit("ETCD_BACKUP_IDENTITY names no file that can be read; it has to be the file with the private key")
+            sys.exit("ETCD_BACKUP_IDENTITY is not a readable file; it must be the file with the private key")
         with open(file, "wb") as copy:
             if identity:
                 # The container's user could not read the file.

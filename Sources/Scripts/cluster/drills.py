@@ -27,12 +27,12 @@ def chaos(cluster: Cluster) -> None:
     votes, running = sum(not one.get("isLearner") for one in members), cluster.voters()
     if (len(running) - 1) * 2 <= votes:
         sys.exit(f"{len(running)} of {votes} voting members run: without the leader they would be no quorum; `make up` starts the others")
-    say(f"{victim.name} leads. Writing, then ending it without warning.")
+    say(f"{victim.name} leads. Writing, then killing it without warning.")
     with _writes(cluster, "chaos") as writes:
         wait(30, lambda: len(writes.acknowledged) >= WRITES_BEFORE_THE_KILL, "writes are not acknowledged; look at `make logs`")
         cluster.engine.kill(victim)
         goal = len(writes.acknowledged) + WRITES_AFTER_THE_KILL
-        wait(60, lambda: len(writes.acknowledged) >= goal, "writes are not acknowledged after the leader's end; look at `make logs`")
+        wait(60, lambda: len(writes.acknowledged) >= goal, "writes are not acknowledged after the leader was killed; look at `make logs`")
     found = wait(30, cluster.leader, "no leader is found after the writes")
     say(f"writes go on after the leader's end; {found.name} leads now")
     writes.print_pause_and_errors()
@@ -82,7 +82,7 @@ def upgrade(cluster: Cluster, earlier: str) -> None:
             count = len(writes.acknowledged)
             cluster.engine.upgrade(place)
             cluster.wait_healthy(*places)
-            wait(30, lambda count=count: len(writes.acknowledged) > count, "no write is acknowledged any more; look at `make logs`")
+            wait(30, lambda count=count: len(writes.acknowledged) > count, "writes are no longer acknowledged; look at `make logs`")
     writes.print_pause_and_errors()
     if not writes.all_are_there():
         sys.exit(1)

@@ -71,7 +71,7 @@ def down(cluster: Cluster, volumes: bool) -> None:
     with interruption.held():
         cluster.engine.down(volumes)
     if volumes and any(cluster.past.before.glob("*")):
-        say(f"what restores and upgrades have replaced stays in {relative(cluster.past.before)}; delete it when you need it no more")
+        say(f"what restores and upgrades have replaced stays in {relative(cluster.past.before)}; delete it when you no longer need it")
 
 
 def removes_data(volumes: str | None) -> bool:

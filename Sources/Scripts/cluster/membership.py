@@ -18,7 +18,7 @@ def learner(cluster: Cluster) -> None:
         elif cluster.engine.is_blank(place):
             cluster.engine.admin("add-learner", place.name)
         else:
-            say(f"{place.name} is not in this cluster, and starts without data; what it has is moved aside")
+            say(f"{place.name} is not in this cluster, and starts without data; its old data is moved aside")
             renew(cluster, place)
         cluster.engine.start(place)
         cluster.wait_started(place)

@@ -93,7 +93,7 @@ class Process:
         os.kill(pid, number)
 
         try:
-            wait(30, lambda: not self.running(), f"{self.name} (process {pid}) did not stop within 30 s; ending it")
+            wait(30, lambda: not self.running(), f"{self.name} (process {pid}) did not stop within 30 s; killing it")
         except SystemExit as late:
             say(str(late))
             os.kill(pid, signal.SIGKILL)

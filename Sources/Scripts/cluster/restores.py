@@ -139,14 +139,14 @@ def _tell_kept(before: pathlib.Path, kept: pathlib.Path) -> None:
     say(f"what the members had before is kept in {relative(before)}; `make restore FILE={relative(before)}` puts it back. Delete it when you need "
         "it no more")
     if kept != before:
-        say(f"that is from before the restore that was interrupted; what they have had since then is kept in {relative(kept)}")
+        say(f"that is from before the restore that was interrupted; their data since then is kept in {relative(kept)}")
 
 
 def _kept_in(cluster: Cluster, folder: pathlib.Path) -> dict[Place, pathlib.Path]:
     """The data directories that the members had before an earlier restore. That of a founder that had lost its own is empty."""
     found = {place: folder.resolve() / place.name for place in cluster.topology.places if (folder / place.name / "member").is_dir()}
     if not found:
-        sys.exit(f"{folder} holds no data of these members; a restore has printed where it keeps what they had before")
+        sys.exit(f"{folder} holds no data of these members; each restore prints where it keeps their previous data")
     # Empty founders that are a majority would serve an empty store. So may members that a restore has left with different data.
     is_minority = 2 * sum(place.founder for place in found) <= len(cluster.topology.founders)
     if is_minority or any(folder.glob("*/.restore/replacing")):

@@ -145,7 +145,7 @@ class Cluster:
                 say(f"{place.name} is not running; `make up` starts it")
         listing = ["member", "list", "-w", "table"]
         if self._tell(self.endpoints(), *listing).returncode != 0:
-            say("the list needs a quorum, and those that run do not give it; `make up` starts the others, `make logs` shows why")
+            say("the list needs a quorum, which the running members do not have; `make up` starts the others, `make logs` shows why")
         self._tell(",".join(self.engine.client_url(place) for place in running if place not in removed), "endpoint", "status", "-w", "table")
 
     def shown(self, command: list) -> list[str]:

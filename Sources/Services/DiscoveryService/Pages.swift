@@ -21,7 +21,7 @@ enum Pages {
         let url = escaped("\(origin)/\(token)")
         let state =
             founders.isComplete
-            ? "All \(founders.size) members have registered. A further member is added with <code>etcdctl member add</code>."
+            ? "All \(founders.size) members have registered. To add another member, use <code>etcdctl member add</code>."
             : "\(founders.members.count) of \(founders.size) members have registered. This page refreshes automatically."
         let next = """
             <h2>Start the next member</h2>

@@ -24,7 +24,7 @@
 {{- fail (printf "the members know each other by addresses such as %s: to change auth.peer.secureTransport or clusterDomain, restore a backup" $url) }}
 {{- else if and (not $shrinksByItself) (lt 0 $wanted) (lt $wanted $running) (ne (int $.Values.scaleDownFrom) $running) }}
 {{- $advice := printf "remove the members from %s-%d on with etcdctl member remove, then add --set scaleDownFrom=%d" $name $wanted $running }}
-{{- fail (printf "replicaCount would fall from %d to %d, and stopped members still count for the majority: %s" $running $wanted $advice) }}
+{{- fail (printf "replicaCount would fall from %d to %d, and stopped members still count towards the majority: %s" $running $wanted $advice) }}
 {{- end }}
 {{- end }}
 

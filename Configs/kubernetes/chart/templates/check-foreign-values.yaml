@@ -6,8 +6,8 @@
 {{- $pods := "this chart's pods cannot be extended; use a post-renderer" }}
 {{- $refused := dict
   "disasterRecovery" "set backup.enabled and recovery.autoRestore"
-  "networkPolicy" "apply a NetworkPolicy of your own, which lets the pods reach each other and the API server"
-  "persistentVolumeClaimRetentionPolicy" "this chart deletes no claim"
+  "networkPolicy" "apply a NetworkPolicy of your own that lets the pods reach each other and the API server"
+  "persistentVolumeClaimRetentionPolicy" "this chart never deletes claims"
   "defrag" "run etcdctl defrag in a CronJob of your own"
   "diagnosticMode" "the image has no shell; use kubectl debug"
   "namespaceOverride" "install the release in that namespace"

@@ -112,7 +112,7 @@ final class ReplicaMetrics: Sendable {
             (counters.work?.rows ?? []).filter { $0.kind == .range }.map { ([("success", "\($0.succeeded)")], $0.times) }
         }
         collect(
-            "etcd_server_request_duration_seconds", "Time that clients wait for requests that need the cluster's agreement, by request type."
+            "etcd_server_request_duration_seconds", "Time that clients wait for requests that involve the cluster, by request type."
         ) { counters in
             (counters.answers?.rows ?? []).map { ([("success", "\($0.succeeded)"), ("type", $0.kind.name)], $0.times) }
         }

@@ -6,7 +6,7 @@ import EtcdWire
 enum EndpointCommand {
     static var command: Command {
         Command(
-            "endpoint <subcommand>", "Ask each endpoint how it is",
+            "endpoint <subcommand>", "Check the health, status or hash of each endpoint",
             persistentFlags: [.bool("cluster", "query all members of the cluster")],
             children: [EndpointHealth.command, EndpointStatus.command, EndpointHashKV.command])
     }

@@ -6,7 +6,7 @@ import EtcdWire
 enum MoveLeaderCommand {
     static var command: Command {
         Command(
-            "move-leader <memberID>", "Have another member lead",
+            "move-leader <memberID>", "Transfer leadership to another member",
             text: "The current leader must be among the endpoints.",
             examples: "etcdctl --endpoints=10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379 move-leader 8211f1d0f64f3269"
         ) { invocation throws(ExitError) in

@@ -22,7 +22,7 @@ enum QuotaCommand {
                         etcdctl quota set /events/ --bytes 1GiB --warn
                         """,
                     flags: [
-                        .string("keys", "the most keys"),
+                        .string("keys", "maximum number of keys"),
                         .string("bytes", "maximum size in bytes, such as 4096, 10MB or 1.5GiB"),
                         .bool("warn", "do not reject writes; only report an exceeded limit in the members' logs and metrics"),
                     ]

@@ -122,7 +122,7 @@ enum KeyCommandsV2 {
         Command(
             "rm <key>", "Remove a key or a directory", examples: "etcdctl rm -r /queue",
             flags: [
-                .bool("dir", "also an empty directory"), .bool("recursive", "r", "also remove a directory and all its contents"),
+                .bool("dir", "also remove an empty directory"), .bool("recursive", "r", "also remove a directory and all its contents"),
                 .string("with-value", "only if the key currently has this value"),
                 .int("with-index", "only if the key was last modified at this index"),
             ]

@@ -13,7 +13,7 @@ enum WatchCommandsV2 {
     private static var watch: Command {
         Command(
             "watch <key>", "Wait for a change of a key, and print it", examples: "etcdctl watch -f -r /",
-            flags: [.bool("forever", "f", "go on after the first change"), after, .bool("recursive", "r", "also watch for changes below the key")]
+            flags: [.bool("forever", "f", "continue after the first change"), after, .bool("recursive", "r", "also watch for changes below the key")]
         ) { invocation throws(ExitError) in
             let context = ContextV2(invocation)
             _ = try context.client()

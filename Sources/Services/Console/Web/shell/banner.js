@@ -126,6 +126,6 @@ function otherMembers(isWorthTrying) {
 function offlineAdvice() {
   return {
     member: "The cluster may be healthy: try another member's address.",
-    proxy: "The cluster may be well: check the proxy.",
+    proxy: "The cluster may be healthy: check the proxy.",
   }[session.about.served_by] ?? "If etcdctl has ended, start it again and open its new address.";
 }

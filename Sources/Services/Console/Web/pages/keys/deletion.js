@@ -97,7 +97,7 @@ function describe(store, prefix, { children, count: total, keys, size: bytes }) 
 /** @param {Uint8Array} prefix @param {bigint} revision the last that has the keys */
 function undoAdvice(prefix, revision) {
   return [
-    h("p", "To restore them later, run this against the same member or proxy before the next compaction. It shows what it would write, and asks for confirmation."),
+    h("p", "To restore them later, run this against the same member or proxy before the next compaction. It shows what it would write, and asks first."),
     undoCommands(`etcdctl undo --to ${revision} --keep-new`, prefix),
     h("p.muted", "Keys whose lease has ended by then stay deleted. After a compaction, add ", h("code", "--from BACKUP"), " in place of ",
       h("code", "--to"), "."),

@@ -140,7 +140,7 @@ package struct ExportFile {
     private mutating func readEntryOfConsul(_ scanner: inout ExportScanner) throws(ExitError) {
         _ = try scanner.upcoming()
         let line = scanner.line
-        let expected = #"a list is read as that of `consul kv export`, whose entries have one "key", "flags" and "value" each"#
+        let expected = #"a list is read as the output of `consul kv export`, whose entries have one "key", "flags" and "value" each"#
         var (key, text, flags): ([UInt8]?, [UInt8]?, String?) = (nil, nil, nil)
         try scanner.object(#"an entry such as {"key": "a", "flags": 0, "value": "Yg=="}, or ]"#) { name, scanner throws(ExitError) in
             switch name {

@@ -11,7 +11,8 @@ extension Diagnosis {
             ? "To keep the history that is serving clients, save this member's data directory, and replace the member. "
             : "No examined member serves. If the other history is running, add one of its members to the endpoints, and replace this member there. "
         let cure: String =
-            keepOther + "To use this member's data instead, stop the other history for good, and restart the fenced members. If the log asks for it, "
+            keepOther
+            + "To use this member's data instead, stop the other history permanently, and restart the fenced members. If the log asks for it, "
             + "start one of them with --force-new-cluster. See docs/recover/histories.md, \"A member is fenced\"."
         for member in facts.fenced {
             let name: String = member.state?.listed.first { $0.id == member.id }?.name ?? GoText.hex(member.id)

@@ -69,7 +69,7 @@ package struct VerdictTexts {
     }
 
     private func doubt(_ refusal: Encounter) -> String {
-        var charge: String = "its data contradicts that of this member"
+        var charge: String = "its data contradicts this member's data"
         if case .removed = refusal.answer { charge = "it says that this member was removed" }
         return
             "\(place(of: refusal.peer.id)) disputes this member's place in the cluster: \(charge). This member exits only if a quorum agrees. If "

@@ -160,7 +160,8 @@ extension SiteTracking {
                     + "docs/recover/histories.md, \"A member is fenced\""
             )
         }
-        let cause: String = known.last.map { "site \($0.site) has taken over" } ?? "its takeover was interrupted, and the cluster went on without it"
+        let cause: String =
+            known.last.map { "site \($0.site) has taken over" } ?? "its takeover was interrupted, and the cluster continued without it"
         effects.errors.append(
             "this member is shut out and serves nothing: \(cause). Its writes after revision \(memory.sharedRevision) may exist nowhere else. Run "
                 + "etcdctl site rejoin --output lost-writes.json, which saves them and makes this member a learner")

@@ -168,7 +168,7 @@ struct SelfAnnouncement<Peers: RemotePeers> {
         if let twin = running.members.first(where: { $0.name == flags.name }) {
             throw StartError(
                 "member \(twin.id.hex) at \(twin.peerURLs.joined(separator: ",")) is called \(flags.name) too: choose another --name. "
-                    + "Only if that member is gone for good, remove it (etcdctl member remove \(twin.id.hex)). \(Advice.keepData)")
+                    + "Only if that member is permanently lost, remove it (etcdctl member remove \(twin.id.hex)). \(Advice.keepData)")
         }
         let decision = JoinDecision(flags: flags, peers: peers, comparison: .asking(limit: .seconds(30)), version: version, logger: logger)
         try decision.check(running, besides: nil)

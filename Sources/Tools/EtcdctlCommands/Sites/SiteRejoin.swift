@@ -69,7 +69,7 @@ struct SiteRejoin {
             guard client.refusals.isEmpty else { throw refusedLogin }
             throw SiteClient.failure(
                 "no answer from \(client.labels(silent)), which may have later writes. When it is running, repeat the command "
-                    + "with another --output. If it is gone for good, remove it with etcdctl member remove")
+                    + "with another --output. If it is permanently lost, remove it with etcdctl member remove")
         }
         try StandardStreams.checkOutput()
     }

@@ -47,7 +47,7 @@ enum NewestCommand {
 
     private static func cautions(about best: Survivor, among members: [Survivor]) -> [String] {
         var cautions: [String] = []
-        let ours = "etcd-swift, which takes over a Go member's directory,"
+        let ours = "etcd-swift, which can import an upstream member's directory,"
         if best.needsTakeover {
             let others = members.filter { !$0.needsTakeover }
             let next = Survivor.best(of: others).map { ". The newest of the others is \(others[$0].path)" } ?? ""

@@ -69,7 +69,7 @@ function doubtNotice() {
       return line("bad", "No quorum can be reached from here.", `Writes fail. ${old}`,
         otherMembers((member) => member.connected === false), whatToDo);
     case "cutOff":
-      return line("bad", [visible(session.about.name), " is cut off from the cluster."], `The other members go on without it. ${old}`,
+      return line("bad", [visible(session.about.name), " is cut off from the cluster."], `The other members keep serving without it. ${old}`,
         otherMembers((member) => member.is_current), whatToDo);
     case "unconfirmed":
       return line("warn", "The member that answers cannot confirm its data.", old, whatToDo);

@@ -61,7 +61,7 @@ export function undoCommands(start, prefix) {
 function roomAdvice({ prefix, since, mode, dropsLostLeases }) {
   const flags = [`--from before-undo.db --to ${since}`, mode !== "exact" && `--${mode}`, dropsLostLeases && "--without-lease"].filter(Boolean);
   return [
-    h("p", h("strong", `Do not compact yet: that would discard revision ${since}. `), "Save a snapshot, then make room, and go on from the file:"),
+    h("p", h("strong", `Do not compact yet: that would discard revision ${since}. `), "Save a snapshot, then make room, and continue from the file:"),
     undoCommands(`etcdctl snapshot save before-undo.db\n# Now make room.\netcdctl undo ${flags.join(" ")}`, prefix),
   ];
 }

@@ -39,7 +39,7 @@ def test_the_claims_of_a_failed_install_do_not_prevent_the_next_install():
 
 @pytest.mark.parametrize("is_installed", [False, True])
 def test_a_given_password_does_not_overwrite_the_only_copy_of_another(is_installed):
-    secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "etcd"}, "data": {"etcd-root-password": "b2xk"}}
+    secret = render({"auth.rbac.rootPassword": "old"}).one("Secret")
     upgraded = over([secret, *(render() if is_installed else [])], {"auth.rbac.rootPassword": "abc"})
     assert upgraded.one("Secret")["data"] == {"etcd-root-password": "YWJj", "previous-root-passwords": "b2xk"}
     assert over(upgraded, {"auth.rbac.rootPassword": "other"}).one("Secret")["data"]["previous-root-passwords"] == "b2xk"

@@ -103,8 +103,10 @@ package final class Member {
             flags.listenPeerURLs, security.peers, "peer traffic", flag: "listen-peer-urls", listensAtOnce: false)
         let listeners = try openListeners(flags.listenClientURLs, security.clients, "client requests", flag: "listen-client-urls")
         let httpListeners = try openListeners(flags.listenClientHTTPURLs, security.clients, "HTTP requests", flag: "listen-client-http-urls")
-        let metricsListeners =
-            try pod?.livenessServer?.listeners ?? openListeners(flags.listenMetricsURLs, security.clients, "metrics", flag: "listen-metrics-urls")
+        let metricsListeners: [Listener] =
+            if let server = pod?.livenessServer { server.listeners } else {
+                try openListeners(flags.listenMetricsURLs, security.clients, "metrics", flag: "listen-metrics-urls")
+            }
         let processors = Processors.count
         let clientThreads = flags.clientThreads ?? ClientLoop.threads(processors: processors)
         let configuration = try ReplicaConfiguration(starting: flags, logger: logger)

@@ -9,6 +9,7 @@ import threading
 import time
 import urllib.error
 import urllib.request
+from collections.abc import Callable
 
 from etcdtest.waiting import until
 
@@ -27,7 +28,7 @@ class CheckingClient:
         self.faults: list[str] = []
         self.turn = threading.Lock()
         self.ended = threading.Event()
-        self.thread = threading.Thread(target=self._write)
+        self.thread = threading.Thread(target=self._write, daemon=True)
         self.thread.start()
 
     def post(self, path: str, body: dict, token: str = "", timeout: float = 10, address: str = "") -> dict:
@@ -49,10 +50,10 @@ class CheckingClient:
         for number in itertools.count():
             if self.ended.wait(0.2):
                 return
-            if not self.address:
-                continue
             key = encoded(f"written/{number}")
             with self.turn, contextlib.suppress(OSError, http.client.HTTPException):
+                if not self.address:
+                    continue
                 revision = int(self.call("kv/put", {"key": key}, timeout=1)["header"]["revision"])
                 if self.acknowledged and revision <= self.revision:
                     self.faults.append(f"the revision went from {self.revision} to {revision}")
@@ -65,6 +66,11 @@ class CheckingClient:
     def paused(self):
         return self.turn
 
+    def disconnect(self) -> None:
+        """Waits for the current write, and stops writing until `address` is set again."""
+        with self.turn:
+            self.address = ""
+
     def forget_after(self, revision: int) -> set[str]:
         """Returns the keys that must be gone."""
         later = {key for key, written, _ in self.acknowledged if written > revision}
@@ -76,12 +82,14 @@ class CheckingClient:
         wanted = len(self.acknowledged) + count
         until(lambda: len(self.acknowledged) >= wanted, "the Service takes writes")
 
-    def keys(self, address: str = "") -> set[str]:
+    def keys(self, address: str | Callable[[], str] = "") -> set[str]:
+        """A function in place of the address is called for each attempt, because a pod's address changes when its node restarts."""
+        locate = address if callable(address) else lambda: address
         everything = {"key": encoded("written/"), "range_end": encoded("written0"), "keys_only": True}
-        answer = until(lambda: self.call("kv/range", everything, address=address), f"{address} answers", pause=0.5)
+        answer = until(lambda: self.call("kv/range", everything, address=locate()), lambda: f"{locate()} answers", pause=0.5)
         return {row["key"] for row in answer.get("kvs", [])}
 
-    def check(self, addresses: list[str]) -> None:
+    def check(self, addresses: list[str | Callable[[], str]]) -> None:
         expected = {key for key, _, _ in self.acknowledged}
         for address in addresses:
             assert expected - self.keys(address) == set(), f"{address} lacks acknowledged writes"

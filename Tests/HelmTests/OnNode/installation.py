@@ -1,22 +1,22 @@
 """The release `etcd` in a namespace of its own, what an operator does to it, and a client that writes meanwhile."""
 
 import base64
+import contextlib
+import functools
 import json
-import os
 import pathlib
 import secrets
-import ssl
 import subprocess
-import urllib.request
 
+import api
 from chart import CHART, nested
 from checking_client import CheckingClient
 
 from etcdtest import paths
 from etcdtest.waiting import until
 
-# All tests share one small node.
-SMALL = {"resources.requests": {"cpu": "30m", "memory": "32Mi"}, "backup.resources.requests": {"cpu": "10m", "memory": "32Mi"}}
+# All tests share one small machine.
+SMALL = {"resources.requests": {"cpu": "10m", "memory": "32Mi"}, "backup.resources.requests": {"cpu": "10m", "memory": "32Mi"}}
 QUICK = {"extraEnvVars": [{"name": "ETCD_BCRYPT_COST", "value": "4"}]}
 BACKUPS = {"backup.enabled": True, "backup.continuous": True}
 STEP_SECONDS = 400
@@ -25,8 +25,7 @@ WAIT = ("--wait", f"--timeout={STEP_SECONDS}s")
 
 class Installation:
     def __init__(self):
-        self.state = pathlib.Path(os.environ["ONE_NODE"])
-        self.trust = ssl.create_default_context(cafile=self.state / "api.crt")
+        self.state = api.state()
         self.namespace = f"test-{secrets.token_hex(4)}"
         self.helm_folder = "helm"
         self.kubectl("create", "namespace", self.namespace)
@@ -49,12 +48,8 @@ class Installation:
         return self._run(paths.BUILD / self.helm_folder / "bin/helm", *arguments, *given, *forcing, text=json.dumps(nested(values or {})))
 
     def get(self, resource: str) -> dict:
-        """It costs far less than kubectl."""
         group = "apis/apps/v1" if resource.startswith("statefulsets") else "api/v1"
-        token = (self.state / "tokens").read_text().split(",")[0]
-        url = f"https://10.244.0.1:6443/{group}/namespaces/{self.namespace}/{resource}"
-        with urllib.request.urlopen(urllib.request.Request(url, headers={"Authorization": f"Bearer {token}"}), context=self.trust) as response:
-            return json.load(response)
+        return api.get(f"{group}/namespaces/{self.namespace}/{resource}")
 
     # Steps
 
@@ -86,6 +81,11 @@ class Installation:
         self.delete_pods(*numbers, is_killed=True)
         self.until(lambda: not earlier & {pod["metadata"]["uid"] for pod in self.pods().values()}, "the pods end")
 
+    def abandon(self, *numbers: int) -> None:
+        """The manual's step for the pods of a node that is gone for good."""
+        self.kubectl("delete", "persistentvolumeclaim", *(f"data-etcd-{number}" for number in numbers), "--wait=false")
+        self.kubectl("delete", "pod", *(f"etcd-{number}" for number in numbers), "--force")
+
     def crash(self, number: int) -> None:
         """The member stays down until its pod is deleted."""
         self.kubectl("set", "image", f"pod/etcd-{number}", "etcd=busybox:local")
@@ -113,8 +113,12 @@ class Installation:
             # A write that only the lost members had may go.
             self.check()
             self.lose_volumes(*numbers)
-            self.await_event(numbers[0], f"recovery.lostCluster={self.name}")
-            self.upgrade({"recovery.lostCluster": self.name, "replicaCount": self.replicas})
+            self.recover(numbers[0])
+
+    def recover(self, number: int) -> None:
+        """Waits until this pod reports the lost majority, and follows its advice."""
+        self.await_event(number, f"recovery.lostCluster={self.name}")
+        self.upgrade({"recovery.lostCluster": self.name, "replicaCount": self.replicas})
 
     # What it looks like
 
@@ -129,6 +133,25 @@ class Installation:
     def pods(self) -> dict[int, dict]:
         members = self.get("pods?labelSelector=statefulset.kubernetes.io/pod-name")["items"]
         return {int(pod["metadata"]["name"].rpartition("-")[2]): pod for pod in members}
+
+    def placement(self) -> dict[int, str | None]:
+        """Returns the worker of each pod."""
+        return {number: pod["spec"].get("nodeName") for number, pod in self.pods().items()}
+
+    def address(self, number: int) -> str:
+        return self.pods()[number]["status"]["podIP"]
+
+    def ask(self, number: int, path: str, body: dict) -> dict:
+        return self.until(lambda: self.client.call(path, body, address=self.address(number)), f"etcd-{number} answers {path}")
+
+    def member_ids(self) -> set[str]:
+        return {member["ID"] for member in self.ask(0, "cluster/member/list", {"linearizable": True})["members"]}
+
+    def leader(self) -> int:
+        def is_leader(number: int) -> bool:
+            status = self.ask(number, "maintenance/status", {})
+            return status.get("leader") == status["header"]["member_id"]
+        return self.until(lambda: list(filter(is_leader, self.pods())), "there is a leader")[0]
 
     def volume(self, number: int) -> pathlib.Path:
         return self.state / "volumes" / self.get(f"persistentvolumeclaims/data-etcd-{number}")["spec"]["volumeName"]
@@ -167,25 +190,30 @@ class Installation:
         if names:
             self.client.await_writes()
             self.check()
+            # After a short outage of a node, the readiness above may have been out of date.
+            self.until(self.is_rolled_out, f"{names} are ready")
 
     def check(self) -> None:
-        self.client.check([pod["status"]["podIP"] for pod in self.pods().values()])
+        self.client.check([functools.partial(self.address, number) for number in self.pods()])
 
     def diagnosis(self) -> str:
         records = self.get("configmaps?fieldSelector=metadata.name=etcd-cluster")["items"]
         lines = [self.namespace, *(json.dumps(record.get("data"), indent=1) for record in records)]
-        lines += [f"{pod['metadata']['name']}: {pod['status']['phase']}, ready: {is_ready(pod)}" for pod in self.get("pods")["items"]]
+        for pod in self.get("pods")["items"]:
+            lines.append(f"{pod['metadata']['name']} on {pod['spec'].get('nodeName')}: {pod['status']['phase']}, ready: {is_ready(pod)}")
         events = sorted(self.get("events?fieldSelector=type=Warning")["items"], key=lambda event: event["lastTimestamp"] or "")
         lines += [f"{event['lastTimestamp']} {event['involvedObject']['name']}: {event['message']}" for event in events[-12:]]
-        for log in sorted(self.state.glob(f"log/pods/{self.namespace}_*/*/*.log")):
-            lines += [f"--- {log}", *log.read_text().splitlines()[-12:]]
+        for log in sorted(self.state.glob(f"log/*/pods/{self.namespace}_*/*/*.log")):
+            # The kubelet removes the logs of deleted pods.
+            with contextlib.suppress(FileNotFoundError):
+                lines += [f"--- {log}", *log.read_text().splitlines()[-12:]]
         return "\n".join(lines)
 
     def close(self) -> None:
         self.client.close()
         self.kubectl("delete", "namespace", self.namespace, "--wait=false")
+        self.kubectl("delete", "pod", "--all", "--now", "--wait=false")
 
 
 def is_ready(pod: dict) -> bool:
-    conditions = {condition["type"]: condition["status"] for condition in pod["status"].get("conditions", [])}
-    return conditions.get("Ready") == "True" and "deletionTimestamp" not in pod["metadata"]
+    return api.readiness(pod) == "True" and "deletionTimestamp" not in pod["metadata"]

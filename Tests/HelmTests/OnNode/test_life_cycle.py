@@ -1,8 +1,5 @@
 """Installs, updates and changes of the scale."""
 
-import os
-import pathlib
-import signal
 import subprocess
 import time
 import urllib.error
@@ -31,17 +28,13 @@ def test_an_install_takes_less_than_a_minute_and_an_update_hardly_pauses_writes(
 
 
 @pytest.mark.timed
-def test_a_member_starts_and_serves_while_the_api_server_is_down(etcd):
+def test_a_member_starts_and_serves_while_the_api_server_is_down(nodes, etcd):
     etcd.install({"replicaCount": 1})
     (container,) = etcd.pods()[0]["status"]["containerStatuses"]
-    (server,) = (int(file.parent.name) for file in pathlib.Path("/proc").glob("[0-9]*/comm") if file.read_text() == "kube-apiserver\n")
-    os.kill(server, signal.SIGSTOP)
-    try:
+    with nodes.api_server("frozen"):
         with etcd.client.paused():
             subprocess.run(["ctr", "tasks", "kill", "--signal=SIGKILL", container["containerID"].removeprefix("containerd://")], check=True)
         etcd.client.await_writes(5)
-    finally:
-        os.kill(server, signal.SIGCONT)
     etcd.until(lambda: etcd.pods()[0]["status"]["containerStatuses"][0]["restartCount"] == 1, "the kubelet reports the restart")
     etcd.settle()
 

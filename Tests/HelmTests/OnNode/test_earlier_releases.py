@@ -8,16 +8,38 @@ import subprocess
 from chart import CHART, PARENT_VALUES
 
 from etcdtest import paths, releases
-from installation import QUICK, SMALL, WAIT, is_ready
+from installation import BACKUPS, QUICK, SMALL, WAIT, is_ready
 
 EARLIER = releases.COMMITS["earlier-deployment"]
 # Without --join-stateful-set, today's programs act as that commit's. This names an image with the real ones, if the node has it.
 EARLIER_TAG = os.environ.get("EARLIER_TAG") or "latest"
+# run.sh makes the image for this release from the folder LAST_PROGRAMS, or else from today's programs.
+LAST = releases.COMMITS["last"]
+
+
+def unpack_chart(commit: str, folder) -> None:
+    archive = subprocess.check_output(["git", "archive", f"{commit}:Configs/kubernetes/chart"], cwd=paths.ROOT)
+    subprocess.run(["tar", "-x", "-C", folder], input=archive, check=True)
+
+
+def test_a_release_of_the_last_chart_is_upgraded_in_place(etcd, each_helm, tmp_path):
+    def identity():
+        return etcd.name, etcd.client.password, etcd.member_ids(), [etcd.volume(number) for number in range(3)]
+    unpack_chart(LAST, tmp_path)
+    etcd.helm("install", "etcd", tmp_path, *WAIT, values=SMALL | QUICK | BACKUPS | {"image.tag": "last"})
+    etcd.connect()
+    etcd.settle()
+    earlier = identity()
+    etcd.upgrade({"image.tag": "latest"})
+    etcd.connect()
+    etcd.settle()
+    assert {pod["spec"]["containers"][0]["image"] for pod in etcd.pods().values()} == {"etcd-swift:latest"}
+    assert identity() == earlier
+    etcd.await_backup(etcd.client.revision)
 
 
 def test_a_release_of_the_earlier_chart_is_upgraded_in_place_and_rolled_back(etcd, each_helm, tmp_path):
-    archive = subprocess.check_output(["git", "archive", f"{EARLIER}:Configs/kubernetes/chart"], cwd=paths.ROOT)
-    subprocess.run(["tar", "-x", "-C", tmp_path], input=archive, check=True)
+    unpack_chart(EARLIER, tmp_path)
     etcd.helm("install", "etcd", tmp_path, values=SMALL | QUICK | {"image.tag": EARLIER_TAG})
     etcd.until(lambda: "write the word new" in etcd.kubectl("logs", "etcd-0"), "the first pod waits")
     etcd.kubectl("annotate", "pod", "etcd-0", "initial-cluster-state=new")

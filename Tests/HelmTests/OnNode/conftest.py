@@ -20,6 +20,8 @@ def pytest_collection_modifyitems(items):
         causes_faults = "nodes" in item.fixturenames
         if causes_faults or item.get_closest_marker("timed"):
             item.add_marker("alone")
+    # After a long outage, Kubernetes' components can take a minute to reconnect, which would distort a timed test.
+    items.sort(key=lambda item: item.get_closest_marker("timed") is None)
 
 
 @pytest.fixture

@@ -52,6 +52,9 @@ class Nodes:
     def cut(self, *workers: str) -> None:
         _node_sh("cut", *workers)
 
+    def heal(self, *workers: str) -> None:
+        _node_sh("heal", *workers)
+
     def give_notice(self, worker: str) -> None:
         """Shuts the worker down. Fails if a container is still running when the notice expires."""
         _node_sh("notice", worker, NOTICE_SECONDS)
@@ -85,12 +88,12 @@ class Nodes:
 
     def bring_back(self, *workers: str) -> None:
         _node_sh("start", *workers)
-        _node_sh("heal", *workers)
+        self.heal(*workers)
         _run("kubectl", "uncordon", *workers)
         until(lambda: all(_is_usable(_objects()[worker]) for worker in workers), f"{workers} accept pods", STEP_SECONDS, pause=1)
 
     def repair(self) -> None:
-        """Undoes the faults that a failed test has left behind."""
+        """Undoes all faults, so that three workers accept pods."""
         workers = set(self.workers())
         registered = set(_objects())
         if replaced := registered - workers:

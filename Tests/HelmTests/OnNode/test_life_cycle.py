@@ -45,7 +45,9 @@ def test_renderings_and_reinstalls_keep_the_data_and_the_password(etcd, each_hel
     etcd.settle()
     password = etcd.client.password
     assert "Prune=false" in etcd.get("persistentvolumeclaims/data-etcd-2")["metadata"]["annotations"]["argocd.argoproj.io/sync-options"]
-    assert "app.kubernetes.io/instance" not in etcd.get("secrets/etcd")["metadata"]["labels"]
+    secret = etcd.get("secrets/etcd")["metadata"]
+    assert secret["labels"]["app.kubernetes.io/instance"] == "etcd"
+    assert "Prune=false" in secret["annotations"]["argocd.argoproj.io/sync-options"]
     etcd.kubectl("apply", "--filename=-", text=etcd.rendered())
     etcd.kubectl("delete", "--filename=-", text=etcd.rendered())
     etcd.kubectl("delete", "persistentvolumeclaim", "data-etcd-0")

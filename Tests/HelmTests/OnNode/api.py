@@ -1,13 +1,17 @@
 """Reads objects from the API server of node.sh. This takes far less CPU time than kubectl."""
 
 import functools
+import http.client
 import json
 import os
 import pathlib
 import ssl
-import urllib.request
+import threading
 
 from etcdtest.waiting import PATIENCE
+
+# Each thread keeps its connection, because a TLS handshake costs more than a request.
+_thread = threading.local()
 
 
 def state() -> pathlib.Path:
@@ -19,11 +23,27 @@ def _trust() -> ssl.SSLContext:
     return ssl.create_default_context(cafile=state() / "api.crt")
 
 
-def get(path: str) -> dict:
+def _request(path: str) -> tuple[int, bytes]:
+    if not hasattr(_thread, "connection"):
+        _thread.connection = http.client.HTTPSConnection("10.244.0.1", 6443, context=_trust(), timeout=PATIENCE)
     token = (state() / "tokens").read_text().split(",")[0]
-    request = urllib.request.Request(f"https://10.244.0.1:6443/{path}", headers={"Authorization": f"Bearer {token}"})
-    with urllib.request.urlopen(request, context=_trust(), timeout=PATIENCE) as response:
-        return json.load(response)
+    try:
+        _thread.connection.request("GET", f"/{path}", headers={"Authorization": f"Bearer {token}"})
+        response = _thread.connection.getresponse()
+        return response.status, response.read()
+    except BaseException:
+        _thread.connection.close()
+        raise
+
+
+def get(path: str) -> dict:
+    try:
+        status, body = _request(path)
+    except (ConnectionError, ssl.SSLError):
+        # The API server has restarted, or has closed the idle connection.
+        status, body = _request(path)
+    assert status == 200, f"{path}: {body.decode()}"
+    return json.loads(body)
 
 
 def readiness(pod_or_node: dict) -> str | None:

@@ -16,6 +16,8 @@ mkdir "$work/official"
 cp "$(PYTHONPATH=Tests/Support .build/venv/bin/python -c 'from etcdtest import paths; print(paths.ETCD_351)')" "$work/official/etcd"
 $node load official:local "$work/official"
 pytest=(.build/venv/bin/python -m pytest -c Tests/pytest.ini --rootdir Tests -o "pythonpath=Support HelmTests" Tests/HelmTests/OnNode)
-# Pytest ends with 5 if the arguments select no test of a run.
-$node run "${pytest[@]}" -n "${JOBS:-6}" --dist worksteal -m "not alone" "$@" || [ $? = 5 ]
-$node run "${pytest[@]}" -m alone "$@" || [ $? = 5 ]
+status=0
+# Pytest exits with 5 if the arguments select no test of a run.
+$node run "${pytest[@]}" -n "${JOBS:-10}" --dist worksteal -m "not alone" "$@" || [ $? = 5 ] || status=1
+$node run "${pytest[@]}" -m alone "$@" || [ $? = 5 ] || status=1
+exit $status

@@ -5,10 +5,10 @@ import urllib.request
 
 import pytest
 from checking_client import encoded
-from etcdtest.waiting import PATIENCE
 from nodes import NOTICE_SECONDS
 
 from etcdtest import paths
+from etcdtest.waiting import PATIENCE
 
 PAUSE_SECONDS_MAX = 2
 

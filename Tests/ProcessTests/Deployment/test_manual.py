@@ -85,8 +85,8 @@ SCENARIOS = {
     "quotas": [*CLUSTER, "quotas.md#set-a-quota"],
     "from etcd and back": [
         "m1,m2,m3$ ln -sf /srv/go/etcd /usr/local/bin/etcd", *CLUSTER, "upgrades.md#from-etcd", ALL_HAVE_THE_KEY,
-        "upgrades.md#roll-back-a-trial", ALL_HAVE_THE_KEY, "upgrades.md#from-etcd", "upgrades.md#finish-the-migration", "upgrades.md#to-a-newer-release",
-        "upgrades.md#scripts-that-read-etcdctls-output",
+        "upgrades.md#roll-back-a-trial", ALL_HAVE_THE_KEY, "upgrades.md#from-etcd", "upgrades.md#finish-the-migration",
+        "upgrades.md#to-a-newer-release", "upgrades.md#scripts-that-read-etcdctls-output",
         "ops$ etcdctl put since takeover", "upgrades.md#back-to-etcd", "m1,m2,m3$ etcd --version | grep '^Go Version'", ALL_HAVE_THE_KEY,
         "ops$ etcdctl get since\nsince\ntakeover",
     ],

@@ -40,6 +40,24 @@ struct RecoveryTests {
         #expect(!failure.isAboutDatabase && failure.description.contains("out of memory"))
     }
 
+    @Test func `a learner that the limit has rejected does not hide the member that later got its address`() {
+        var found = FoundLog(founders: [ClusterMember(id: MemberID(1), name: "m1", peerURLs: ["http://m1:2380"])], me: MemberID(1))
+        func adding(_ id: UInt64, at host: String) -> ConfigurationChange {
+            .init([.init(.addLearner, MemberID(id))], context: Bytes(#"{"id":\#(id),"peerURLs":["http://\#(host):2380"],"isLearner":true}"#))
+        }
+        func promoting(_ id: UInt64) -> ConfigurationChange {
+            .init([.init(.addVoter, MemberID(id))], context: Bytes(MembershipChange.promote(MemberID(id)).context))
+        }
+        // Member 3 exceeds the limit, and member 6 has the address of member 5.
+        let changes = [adding(2, at: "m2"), adding(3, at: "m3"), promoting(2), adding(4, at: "m3"), promoting(4)]
+        for change in changes + [adding(5, at: "m4"), adding(6, at: "m4")] {
+            let index = LogIndex(UInt64(found.entries.count + 1))
+            found.entries.append(Entry(term: Term(2), index: index, kind: .configurationChange, data: change.encodedV1()))
+        }
+        #expect(found.members.map(\.id.rawValue) == [1, 2, 4, 5])
+        #expect(found.members.map(\.isLearner) == [false, false, false, true])
+    }
+
     @Test func `a member without its database keeps what binds it, and knows the others from its log`() throws {
         let founders = [1, 2].map { ClusterMember(id: MemberID($0), name: "m\($0)", peerURLs: ["http://m\($0):2380"]) }
         var found = FoundLog(founders: founders, me: MemberID(1))

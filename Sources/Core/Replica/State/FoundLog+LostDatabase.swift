@@ -28,14 +28,40 @@ extension FoundLog {
         if let snapshot, let tree = try? V2Store(snapshot: snapshot.data.span) {
             membership = Membership(clusterID: clusterID, v2Files: tree.files(below: "/0"))
         }
-        for entry in entries where entry.kind != .normal {
-            guard let change = try? ConfigurationChange(decoding: entry.data, kind: entry.kind) else { continue }
+        let changes: [ConfigurationChange] = entries.compactMap { entry in
+            entry.kind == .normal ? nil : try? ConfigurationChange(decoding: entry.data, kind: entry.kind)
+        }
+        let rejected: Set<MemberID> = rejectedLearners(in: changes.compactMap(Self.logged))
+        for change in changes {
             while let part = change.takeover.flatMap(membership.nextChange) { membership.apply(part) }
-            guard change.changes.count == 1, let logged = LoggedChange(change.changes[0], context: change.context),
-                membership.refusal(of: logged, maxLearners: .max) == nil
-            else { continue }
-            membership.apply(logged)
+            guard let logged = Self.logged(change), !rejected.contains(logged.member) else { continue }
+            if membership.refusal(of: logged, maxLearners: .max) == nil { membership.apply(logged) }
         }
         return membership
+    }
+
+    private static func logged(_ change: ConfigurationChange) -> LoggedChange? {
+        change.changes.count == 1 ? LoggedChange(change.changes[0], context: change.context) : nil
+    }
+
+    /// Returns the learners whose addition had no effect because of `--max-learners`, as far as the log shows it.
+    ///
+    /// The log does not record that limit. But a learner that is never mentioned again was rejected if a real member later got its peer URL.
+    /// A member is known to be real if it owns this log, or if a later change names it.
+    private func rejectedLearners(in changes: [LoggedChange]) -> Set<MemberID> {
+        var real: Set<MemberID> = [memberID]
+        var laterURLs: Set<String> = []
+        var rejected: Set<MemberID> = []
+        for change in changes.reversed() {
+            switch change {
+            case .addLearner(let id, let description) where !real.contains(id):
+                if !laterURLs.isDisjoint(with: description.peerURLs) { rejected.insert(id) }
+            case .addLearner(let id, let description), .addVoter(let id, let description):
+                if description.isPromotion { real.insert(id) }
+                if real.contains(id) { laterURLs.formUnion(description.peerURLs) }
+            case .remove(let id), .update(let id, _): real.insert(id)
+            }
+        }
+        return rejected
     }
 }

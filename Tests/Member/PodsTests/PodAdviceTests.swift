@@ -43,6 +43,7 @@ struct PodAdviceTests {
         let settings = try PodSettings(statefulSet: "etcd", name: "etcd-0", peerURLs: [TransportURL(own)], dataDirectory: "data")
         for other in ["http://etcd-0.etcd-headless.old.svc.cluster.local:2380", "http://my-etcd-0.my-etcd-headless.new.svc:2380"] {
             #expect(settings.isCopy(ownURLs: [other], all: [other]))
+            #expect(settings.isCopy(ownURLs: [], all: [other]))
             #expect(!settings.isCopy(ownURLs: [other], all: [other, own]))
         }
         for same in [own, "https://etcd-0.etcd-headless.new.svc:2380", "http://10.0.0.1:2380", "http://etcd-0.example.com:2380"] {

@@ -17,7 +17,9 @@
 {{- fail "data that exists keeps its root password, so the chart cannot generate one: give it in auth.rbac.rootPassword or auth.rbac.existingSecret" }}
 {{- end }}
 {{- end }}
-{{- if or (not $isDrawnByPod) (and $password $isDeleted) }}
+{{- /* A release without the Role has the Secret in its manifest. Helm 3 can roll back to that release only if this one has it too. */}}
+{{- $wasRendered := and $members (not (contains "ETCD_JOIN_STATEFUL_SET" (toJson $members.spec))) }}
+{{- if or (not $isDrawnByPod) (and $password (or $isDeleted $wasRendered)) }}
 apiVersion: v1
 kind: Secret
 metadata:

@@ -251,3 +251,24 @@ def test_connections_that_ask_nothing_keep_nobody_out(behind, authority, tmp_pat
         assert sorted(times)[len(times) // 2] < MOST_SECONDS, times
         assert server.running()
         until(lambda: len(descriptors(server)) < before + 10, lambda: f"there were {before} descriptors, and are {len(descriptors(server))}")
+
+
+@pytest.mark.timed
+def test_a_full_gateway_closes_older_incomplete_requests_before_a_new_connection(behind):
+    server = Proxy("gateway", [behind.address])
+    server.prefix = FEW_DESCRIPTORS
+    with server.start(), contextlib.ExitStack() as stack:
+        def connect() -> socket.socket:
+            return stack.enter_context(socket.create_connection((server.host, server.client_port), timeout=PATIENCE))
+
+        def send_incomplete_requests(count: int) -> None:
+            for _ in range(count):
+                connect().sendall(HALF_SAID[1])
+                # The response shows that the gateway has accepted the earlier connections.
+                assert http(server.endpoint + "/version")[0] == 200
+
+        send_incomplete_requests(145)
+        client = connect()
+        send_incomplete_requests(5)
+        client.sendall(b"GET /version HTTP/1.0\r\n\r\n")
+        assert b" 200 " in client.recv(100)

@@ -133,7 +133,7 @@ enum ExportCommand {
         let count: Int? = (try? ImportCommand.read(path, path))?.entries.count
         guard count != 0 else { return Terminal.warn(text) }
         let content: String = count.map(KeyText.count) ?? "other content"
-        throw ExitError(ExitError.Status.error, "\(path) has \(content), and stays until you remove it, because \(text)")
+        throw ExitError(ExitError.Status.error, "\(path) has \(content) and was not overwritten, because \(text)")
     }
 
     private static func explain(_ error: ClientError, _ revision: Int64, _ context: CommandContext) -> ExitError {

@@ -47,7 +47,7 @@ struct UndoSelectionCheck {
                 let name = KeyPattern.escaping(neighbours.prefix)
                 let text =
                     neighbours.text(change.key) + (neighbours.isFolder ? "" : "; the key alone is --match \(UndoSelection.word(name))")
-                    + ", and all of them are --match \(UndoSelection.word(name + "**".utf8))"
+                    + "; to select all of them, use --match \(UndoSelection.word(name + "**".utf8))"
                 guard losesValues, context.bool("yes"), !context.bool("dry-run") else { return Terminal.warn(text) }
                 throw .arguments(text + ". Nothing was changed.")
             }

@@ -146,8 +146,10 @@ test-upstream: $(if $(ETCD_PROGRAMS),,release) ## run the Go tests of etcd and K
 	@Tests/UpstreamTests/build.sh e2e integration kubernetes
 	@python3 Tests/UpstreamTests/run.py --only "$$ONLY" $${JOBS:+--jobs "$$JOBS"} $${RESUME:+--resume}
 
-# Checks the chart against the schemas of Kubernetes, and runs it under a real kubelet with Helm 3 and 4.
+# Checks the chart against the schemas of Kubernetes, and runs it on three real kubelets with Helm 3 and 4.
 # DRAWS=n: the number of random sequences of steps.
+# BATCH=n: the number of sequences that run at a time and share their node faults.
+# LAST_PROGRAMS=folder: the programs of the last release, for the test of the upgrade.
 # JOBS=n: the number of tests that run at a time.
 test-helm: release ## check the Helm chart and run it (needs root)
 	@Sources/Scripts/setup.sh tests kubernetes-node

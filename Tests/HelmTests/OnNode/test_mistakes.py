@@ -3,6 +3,7 @@
 import json
 import subprocess
 
+import pytest
 import yaml
 from chart import CHART
 
@@ -49,6 +50,16 @@ def test_a_given_password_replaces_the_generated_one(etcd, each_helm):
     etcd.settle()
 
 
+def test_the_rollback_of_a_failed_upgrade_keeps_the_generated_password(etcd, each_helm):
+    etcd.install(SINGLE)
+    etcd.upgrade(WRONG_IMAGE | {"auth.rbac.rootPassword": "chosen"}, flags=())
+    etcd.until(lambda: "ErrImageNeverPull" in etcd.kubectl("get", "pods"), "the new pod does not get its image")
+    etcd.helm("rollback", "etcd", 1)
+    etcd.await_event(0, "put back into the Secret")
+    etcd.until(lambda: etcd.kubectl("exec", "etcd-0", "--", "etcdctl", "put", "a", "b"), "the pod can log in")
+    assert etcd.client.post("auth/authenticate", {"name": "root", "password": etcd.client.password}, address=etcd.address(0))["token"]
+
+
 def test_a_given_password_also_works_when_helm_cannot_read_the_secret(etcd):
     for values in ({}, {"auth.rbac.rootPassword": "chosen"}):
         etcd.kubectl("apply", "--filename=-", text=etcd.rendered(SINGLE | values))
@@ -61,6 +72,8 @@ def test_a_deleted_secret_is_never_replaced_with_another_password(etcd):
     etcd.install(SINGLE)
     password = etcd.client.password
     etcd.kubectl("delete", "secret", "etcd")
+    with pytest.raises(AssertionError, match="only the running pods know"):
+        etcd.upgrade({"auth.rbac.rootPassword": "chosen"})
     etcd.scale(0)
     etcd.settle()
     etcd.connect()

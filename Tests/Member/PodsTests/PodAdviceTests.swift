@@ -12,6 +12,12 @@ struct PodAdviceTests {
         #expect(!scene.reason(2).contains("recovery."))
     }
 
+    @Test func `no recovery is advised while pods cannot start`() {
+        var scene = PodScene(logs: [5, 5, nil])
+        for number in [0, 1] { scene.state.pods[number] = .init(uid: "broken", hasWaitingContainer: true) }
+        #expect(scene.reason(2).hasSuffix("kubectl describe pod etcd-0 etcd-1"))
+    }
+
     @Test func `one pod names the step for a lost node`() {
         var scene = PodScene(serving: 3)
         scene.state.pods[0] = .init(uid: "new", isUnschedulable: true)

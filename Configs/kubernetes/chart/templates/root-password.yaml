@@ -8,9 +8,16 @@
 {{- $stored := dig "data" "etcd-root-password" "" $present }}
 {{- $password := $rbac.rootPassword | default "" | b64enc | default $stored }}
 {{- $members := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- $record := lookup "v1" "ConfigMap" .Release.Namespace (print $name "-cluster") }}
+{{- $hasGenerated := contains "POD_SECRET" (toJson $members) }}
+{{- $isOnlyInPods := and $hasGenerated (not $stored) (dig "data" "has-root-password" "" $record) (dig "status" "readyReplicas" 0 $members) }}
+{{- if and $rbac.rootPassword $isOnlyInPods }}
+{{- $advice := "delete one pod, which recreates the Secret, and repeat the upgrade" }}
+{{- fail (printf "the Secret %s was deleted, so only the running pods know the generated root password: %s" $name $advice) }}
+{{- end }}
 {{- if not $password }}
 {{- $hasClaim := lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-0" $name) }}
-{{- $cluster := lookup "v1" "ConfigMap" .Release.Namespace (print $name "-cluster") | dig "data" "cluster" "" }}
+{{- $cluster := dig "data" "cluster" "" $record }}
 {{- /* A failed install leaves empty claims, and an upgrade may be enabling authentication. In those cases the pod decides, which sees the data. */}}
 {{- $isDecidedByPod := and $isDrawnByPod (or $members (not $cluster)) }}
 {{- if or .Values.startFromSnapshot.enabled (and $hasClaim (not $isDecidedByPod)) }}
@@ -30,7 +37,7 @@ data:
   etcd-root-password: {{ $password | default (randAlphaNum 32 | b64enc) | quote }}
   {{- /* A password that is replaced is kept here, unless the release's history has it. The pods use it to give root the new password. */}}
   {{- $previous := dig "data" "previous-root-passwords" "" $present | b64dec | splitList "\n" }}
-  {{- $isOnlyCopy := or (not $members) (contains "POD_SECRET" (toJson $members)) }}
+  {{- $isOnlyCopy := or (not $members) $hasGenerated }}
   {{- if and $isOnlyCopy (ne $stored $password) }}{{ $previous = append $previous (b64dec $stored) }}{{ end }}
   {{- with compact $previous | uniq }}
   previous-root-passwords: {{ join "\n" . | b64enc | quote }}

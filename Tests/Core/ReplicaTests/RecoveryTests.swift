@@ -46,7 +46,7 @@ struct RecoveryTests {
             .init([.init(.addLearner, MemberID(id))], context: Bytes(#"{"id":\#(id),"peerURLs":["http://\#(host):2380"],"isLearner":true}"#))
         }
         func promoting(_ id: UInt64) -> ConfigurationChange {
-            .init([.init(.addVoter, MemberID(id))], context: Bytes(MembershipChange.promote(MemberID(id)).context))
+            .init([.init(.addVoter, MemberID(id))], context: Bytes(MembershipChange.promote(MemberID(id)).context ?? ""))
         }
         // Member 3 exceeds the limit, and member 6 has the address of member 5.
         let changes = [adding(2, at: "m2"), adding(3, at: "m3"), promoting(2), adding(4, at: "m3"), promoting(4)]

@@ -1,4 +1,4 @@
-# docs/start/kubernetes.md describes these values. Where a name is that of the bitnami chart, it means the same. No value is evaluated as a template.
+# docs/start/kubernetes.md describes these values. Values shared with the bitnami chart mean the same. No value is evaluated as a template.
 
 # The number of members. Three survive one failure, five survive two.
 replicaCount: 3
@@ -12,10 +12,10 @@ rbac:
   useExisting: false
 serviceAccount:
   create: true
-  # By default that of the StatefulSet.
+  # The default is the StatefulSet's name.
   name: ""
   annotations: {}
-# Without the Role: to lower replicaCount, first remove the members that go, then give the earlier count here for that one upgrade.
+# Without the Role: to lower replicaCount, first remove the surplus members, then set this to the previous count for that upgrade.
 scaleDownFrom: 0
 
 nameOverride: ""
@@ -34,11 +34,11 @@ image:
   pullSecrets: []
 
 persistence:
-  # With false, a member's data ends with its pod, and a cluster of one member begins empty whenever its pod is replaced.
+  # With false, a member's data is deleted with its pod, and a single-member cluster starts empty whenever its pod is replaced.
   enabled: true
-  # Every write waits until the disk has it: take the fastest class there is. "-" is no class, for volumes that were made by hand.
+  # Every write waits for the disk, so use the fastest class. "-" means no class, for manually created volumes.
   storageClass: ""
-  # Three times quotaBackendBytes, and the log beside it.
+  # Allow three times quotaBackendBytes, plus space for the write-ahead log.
   size: 8Gi
   accessModes: [ReadWriteOnce]
   annotations: {}
@@ -58,7 +58,7 @@ extraEnvVarsSecret: ""
 
 auth:
   rbac:
-    # Clients need a login. Without a password or a Secret, the first pod draws a password.
+    # Enables authentication. Without a password or a Secret, the first pod generates a password.
     create: true
     # With false, the chart refuses create: false.
     allowNoneAuthentication: true
@@ -74,7 +74,7 @@ auth:
       filename: jwt-token.pem
     signMethod: RS256
     ttl: 10m
-  # The names of the files are those of cert-manager.
+  # The default file names match cert-manager's Secrets.
   client:
     secureTransport: false
     existingSecret: ""
@@ -99,7 +99,7 @@ service:
 
 pdb:
   create: true
-  # One of the two. By default one member may be away.
+  # Set only one of the two. By default, one member may be unavailable.
   minAvailable: ""
   maxUnavailable: ""
 
@@ -111,7 +111,7 @@ metrics:
     prometheus.io/port: "2381"
   podMonitor:
     enabled: false
-    # By default that of the release.
+    # The default is the release's namespace.
     namespace: ""
     interval: 30s
     scrapeTimeout: 10s
@@ -132,7 +132,7 @@ backup:
   keepHourly: 24
   keepDaily: 7
   keepWeekly: 4
-  # Records all changes between the snapshots, and keeps those of so long.
+  # Records every change between snapshots, and keeps the changes for keepChanges.
   continuous: false
   keepChanges: 24h
   compress: false
@@ -149,56 +149,56 @@ backup:
     region: ""
     # A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
     existingSecret: ""
-  # An existing account, for credentials that come with it.
+  # An existing ServiceAccount, for example with a cloud identity.
   serviceAccountName: ""
   extraEnvVars: []
   resources:
     requests: {cpu: 100m, memory: 256Mi}
 
-# The first three take the cluster's name, which is in the ConfigMap NAME-cluster. The name changes with each recovery, so a value counts once.
+# The first three take the cluster's name from the ConfigMap NAME-cluster. Each recovery changes that name, so a value takes effect only once.
 recovery:
-  # Most volumes are lost: go on from the newest survivor, or without one from the latest backup.
+  # If most volumes are lost: recover from the newest surviving member, or from the latest backup if none survived.
   lostCluster: ""
   # Replace the cluster with the backup that startFromSnapshot selects. Its data is moved aside.
   restore: ""
-  # Give a lost cluster up, and begin empty.
+  # Replace a lost cluster with an empty cluster.
   startEmpty: ""
-  # Restore the latest backup unasked when no pod has data.
+  # Restore the latest backup automatically when no pod has data.
   autoRestore: false
 
 # Which backup a restore takes.
 startFromSnapshot:
   # For a new release: `helm install` restores the first member's volume and starts no member. An upgrade with false then starts the cluster.
   enabled: false
-  # A snapshot file on a volume. Without these two, the source is the place of the backups.
+  # A snapshot file on a volume. If these two are empty, the restore reads from the backup location.
   existingClaim: ""
   snapshotFilename: ""
-  # Which backup: the newest by that date, and of the cluster with that id.
+  # Selects the newest backup up to this date, of the cluster with this ID.
   at: ""
   cluster: ""
   # For encrypted backups: a Secret with the private key of age under the name "identity".
   identitySecret: ""
-  # Is added to the revision, and the earlier ones count as compacted, so that watchers list anew.
+  # Added to the revision. Earlier revisions are marked as compacted, so that watchers read all keys again.
   bumpRevision: 0
 
 resources:
   requests: {cpu: 500m, memory: 512Mi}
-  # There is no limit on processor time: a member that is held up misses its heartbeats, and the cluster elects another leader.
+  # There is no CPU limit, because a throttled member misses heartbeats and causes elections.
   limits: {memory: 4Gi}
 
 podLabels: {}
 podAnnotations: {}
-# Each member on a machine of its own: soft if there are enough, hard in any case, or "". `affinity` takes its place.
+# soft prefers a separate node for each member, hard requires it, and "" disables the rule. `affinity` overrides this value.
 podAntiAffinityPreset: soft
 affinity: {}
 nodeSelector: {}
 tolerations: []
 topologySpreadConstraints: []
 priorityClassName: ""
-# The member of a deleted pod goes on for at most this long while the majority needs it. Otherwise it ends within seconds.
+# The member of a deleted pod keeps running for up to this long while the majority needs it. Otherwise it exits within seconds.
 terminationGracePeriodSeconds: 600
 
-# These two hold for all pods of the chart.
+# These two apply to all pods of the chart.
 podSecurityContext:
   enabled: true
   fsGroup: 65532

@@ -34,6 +34,14 @@ struct PodAdviceTests {
         }
     }
 
+    @Test func `with other ordinals a deleted pod still waits while the majority needs it`() {
+        var scene = PodScene(serving: 3)
+        scene.state.firstOrdinal = 1
+        scene.unlink(2)
+        scene.terminate(0)
+        #expect(scene.reason(0).contains("the majority needs this member"))
+    }
+
     @Test func `a password is generated only for data that is known to have none`() {
         #expect(PodScene(empty: 3).state.allowsNewPassword(hasOwnData: false))
         #expect(!PodScene(empty: 3).state.allowsNewPassword(hasOwnData: true))

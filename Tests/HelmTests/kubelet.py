@@ -81,7 +81,8 @@ class Pod:
     def __init__(self, node: Node, name: str, spec: dict, place: int):
         self.node, self.name, self.spec, self.container = node, name, spec, spec["containers"][0]
         self.namespace, self.address = node.network.namespaces[place], node.network.addresses[place]
-        self.fields = {"metadata.name": name, "metadata.namespace": "default", "metadata.uid": str(uuid.uuid4())}
+        namespace = node.manifests.one("StatefulSet")["metadata"]["namespace"]
+        self.fields = {"metadata.name": name, "metadata.namespace": namespace, "metadata.uid": str(uuid.uuid4())}
         self.directory = node.directory / f"{name}-{self.fields['metadata.uid']}"
         self.root = self.directory / "root"
         shutil.copytree(node.image, self.root, copy_function=os.link)

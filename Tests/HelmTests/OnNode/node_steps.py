@@ -44,6 +44,13 @@ def prepare_for_drains(etcd: Installation) -> None:
         spread(etcd)
 
 
+def prepare_for_notice_without_api(etcd: Installation, workers: list[str]) -> None:
+    # Without the API server, a member cannot tell a shutdown from an update. Once another member has stopped, it stays while the majority needs it.
+    has_several_members = len(pods_on(etcd, workers)) > 1
+    if has_several_members and not keeps_majority(etcd, workers):
+        spread(etcd)
+
+
 def prepare_for_loss(etcd: Installation, workers: list[str]) -> None:
     has_survivor = len(pods_on(etcd, workers)) < etcd.replicas
     if not has_survivor:
@@ -123,7 +130,10 @@ class NodeSteps:
         self.end_outage(workers[0])
 
     def give_spot_notice(self, workers: list[str]) -> None:
-        with self.nodes.api_server(self.random.choice(["running", "stopped", "frozen"])):
+        api_state = self.random.choice(["running", "stopped", "frozen"])
+        if api_state != "running":
+            self.each(prepare_for_notice_without_api, workers[:1])
+        with self.nodes.api_server(api_state):
             self.nodes.give_notice(workers[0])
         self.end_outage(workers[0])
 

@@ -25,25 +25,44 @@ def mock_groups(folder: pathlib.Path, files: dict[str, object], own: str = "0::/
     return in_namespace(f"mount --bind {quoted} /sys/fs/cgroup", f"mount --bind {quoted}/own /proc/$$/cgroup")
 
 
-@contextlib.contextmanager
-def memory_limit(server: Server, byte_count: int) -> Iterator[None]:
-    """The server starts in a control group below that of the tests. Version 2 allows none below a group with processes: there it sees a mock."""
+def own_group(controller: str) -> pathlib.Path | None:
+    """The control group of the tests, if they may create groups below it. Version 2 allows none below a group with processes."""
     groups = [line.split(":", 2) for line in pathlib.Path("/proc/self/cgroup").read_text().splitlines()]
-    own = next((path for _, controllers, path in groups if controllers == "memory"), None)
-    group = pathlib.Path(f"/sys/fs/cgroup/memory{own}/etcd-test-{os.getpid()}-{server.client_port}")
-    if own is None or not os.access(group.parent, os.W_OK):
-        server.prefix = mock_groups(server.directory / "groups", {"memory.max": byte_count})
-        yield
-        return
+    folders = [pathlib.Path(f"/sys/fs/cgroup/{controller}{path}") for _, controllers, path in groups if controller in controllers.split(",")]
+    return next((folder for folder in folders if os.access(folder, os.W_OK)), None)
+
+
+@contextlib.contextmanager
+def _in_group(server: Server, parent: pathlib.Path, setting: str, value: int) -> Iterator[None]:
+    group = parent / f"etcd-test-{os.getpid()}-{server.client_port}"
     group.mkdir()
     try:
-        (group / "memory.limit_in_bytes").write_text(str(byte_count))
+        (group / setting).write_text(str(value))
         server.prefix = ["sh", "-ec", f'echo $$ >{shlex.quote(str(group))}/cgroup.procs; exec "$@"', "-"]
         yield
     finally:
         server.kill()
         until(lambda: not (group / "cgroup.procs").read_text(), "the end of the group's processes")
         group.rmdir()
+
+
+@contextlib.contextmanager
+def memory_limit(server: Server, byte_count: int) -> Iterator[None]:
+    """The server starts in a control group below that of the tests. Where there can be none, it sees a mock."""
+    if parent := own_group("memory"):
+        with _in_group(server, parent, "memory.limit_in_bytes", byte_count):
+            yield
+    else:
+        server.prefix = mock_groups(server.directory / "groups", {"memory.max": byte_count})
+        yield
+
+
+def cpu_quota(server: Server, processors: float) -> contextlib.AbstractContextManager[None]:
+    """The server starts with a CPU quota, as with `docker run --cpus`. This replaces its prefix, and requires `own_group("cpu")`."""
+    parent = own_group("cpu")
+    assert parent, "a CPU quota needs root and cgroup v1"
+    default_period_microseconds = 100_000
+    return _in_group(server, parent, "cpu.cfs_quota_us", round(processors * default_period_microseconds))
 
 
 @contextlib.contextmanager

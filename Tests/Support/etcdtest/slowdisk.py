@@ -16,6 +16,13 @@ def slow_syncs(servers, seconds: float):
     return injected(servers, "fsync,fdatasync", f"delay_exit={seconds * 1e6:.0f}")
 
 
+def slow_syncs_prefix(seconds: float) -> list[str]:
+    """Goes before a program whose syncs are slow from its start. The program keeps its process ID, and its other calls keep their speed."""
+    return [
+        "strace", "--daemonize", "--follow-forks", "--seccomp-bpf", "--quiet=all", "--output=/dev/null", "--trace=fsync,fdatasync",
+        f"--inject=fsync,fdatasync:delay_enter={seconds * 1e6:.0f}"]
+
+
 @contextlib.contextmanager
 def injected(servers, calls: str, fault: str, *options: str):
     assert shutil.which("strace"), "there is no strace program; `Sources/Scripts/setup.sh tests` installs it"

@@ -30,6 +30,8 @@ package protocol GRPCClientCallQueue: AnyObject {
     func remove(_ call: GRPCClientCall)
     /// Why there is no connection yet.
     var unavailableText: String { get }
+    /// The time that a slow link adds to making a connection.
+    var connectAllowance: Interval { get }
 }
 
 /// One call of any method, unary or streaming, from the client's side. Its messages are bytes that it does not interpret: typed
@@ -52,6 +54,10 @@ package final class GRPCClientCall: TimerHandler {
     private(set) var id: Int32 = 0
     private var loop: EventLoop?
     private var timer = TimerID.none
+    private var silenceTimer: SilenceTimer?
+    private var progress = CallProgress(startedAt: ConnectionProgress.longAgo)
+    /// The server answers this call immediately, so its delay is a measure of the link.
+    package var isProbe: Bool = false
 
     // Sending.
     private var outgoing = OutgoingQueue()
@@ -113,6 +119,7 @@ package final class GRPCClientCall: TimerHandler {
         self.id = id
         queue = nil
         connection = session.connection
+        progress = CallProgress(startedAt: Clock.now)
         arm(session.connection.loop)
     }
 
@@ -122,10 +129,44 @@ package final class GRPCClientCall: TimerHandler {
         timer = loop.schedule(deadline, self)
     }
 
-    package func timerFired(_ tag: UInt64, now: Instant) {
+    package func timerFired(_ tag: UInt64, now: Instant) { timeOut() }
+
+    /// Ends the call as its deadline would.
+    package func timeOut() {
         let text = queue?.unavailableText ?? "context deadline exceeded"
         end(GRPCStatus(code: GRPCCode.deadlineExceeded, message: text, mayHaveRun: wasSent))
     }
+
+    // MARK: Silence
+
+    /// When the request or the answer last advanced, or the data behind which they wait. Nil while the call is on no connection.
+    package func progressAt() -> Instant? {
+        guard let connection = session?.connection else { return nil }
+        return progress.look(at: connection.sampledProgress(), hasUnsentBytes: outgoing.bytes > 0, now: connection.loop.now)
+    }
+
+    /// The time that a slow link adds to a limit on this call's silence.
+    package var allowance: Interval { connection?.allowance ?? queue?.connectAllowance ?? .zero }
+
+    /// The call times out when it has made no progress for `limit` and the allowance. With `onSilence` it stays open, and that is called instead.
+    package func limitSilence(to limit: Interval, on loop: EventLoop, onSilence: (() -> Void)? = nil) {
+        guard !isOver else { return }
+        silenceTimer?.cancel()
+        silenceTimer = SilenceTimer(limit, on: loop, observe: { (self.progressAt(), self.allowance) }, expire: onSilence ?? timeOut)
+    }
+
+    /// A HEADERS frame has arrived.
+    func noteHeaders(on link: ConnectionProgress, now: Instant) {
+        link.noteAnswer(toCallAt: progress.startedAt, now: now)
+        progress.noteReceived(continuesMessage: false, on: link, now: now)
+        if isProbe { link.noteProbe(answeredAfter: progress.longestSilence, now: now) }
+    }
+
+    func noteData(on link: ConnectionProgress, now: Instant) {
+        progress.noteReceived(continuesMessage: !isPaused && (!incoming.isEmpty || partial.missing > 0), on: link, now: now)
+    }
+
+    func noteSent(through position: Int, now: Instant) { progress.noteSent(through: position, now: now) }
 
     // MARK: Sending
 
@@ -327,6 +368,7 @@ package final class GRPCClientCall: TimerHandler {
 
     private func finish() {
         loop?.cancel(timer)
+        silenceTimer.take()?.cancel()
         handler = nil
         queue = nil
         session = nil

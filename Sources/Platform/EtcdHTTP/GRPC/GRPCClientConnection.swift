@@ -35,7 +35,10 @@ package final class GRPCClientConnection: EventHandler, TimerHandler {
     package private(set) var lastReadAt: Instant
     /// When the server's settings came.
     package private(set) var readyAt = Instant.distantFuture
+    private var startedAt: Instant = .distantFuture
+    let progress = ConnectionProgress()
     private var pingSentAt: Instant?
+    private var pingTimer: SilenceTimer?
     /// When the first call was opened after which nothing has been read. Calls that time out one after the other add up to one silence.
     private var awaitedSince: Instant?
     /// Inside nghttp2 or its callbacks: what they ask for is done after them.
@@ -68,7 +71,8 @@ package final class GRPCClientConnection: EventHandler, TimerHandler {
     /// Begins; the delegate gets the outcome, never before this returns.
     package func start() throws(SystemError) {
         try stream.start(.writable, self)
-        timer = loop.schedule(Clock.now + limits.dialTimeout, self)
+        startedAt = Clock.now
+        timer = loop.schedule(startedAt + limits.attemptTimeout, self)
     }
 
     // MARK: Calls
@@ -112,6 +116,7 @@ package final class GRPCClientConnection: EventHandler, TimerHandler {
         }
         state = .closed
         loop.cancel(timer)
+        pingTimer.take()?.cancel()
         stream.close()
         let ending = session
         session = nil
@@ -156,6 +161,7 @@ package final class GRPCClientConnection: EventHandler, TimerHandler {
         guard state == .handshaking else { return }
         state = .ready
         readyAt = loop.now
+        progress.noteAnswer(toCallAt: startedAt, now: readyAt)
         loop.cancel(timer)
         delegate?.ready(self)
     }
@@ -178,6 +184,7 @@ package final class GRPCClientConnection: EventHandler, TimerHandler {
             switch unsafe room.withUnsafeMutableBytes({ unsafe stream.read(into: $0) }) {
             case .bytes(let count):
                 (lastReadAt, awaitedSince) = (loop.now, nil)
+                progress.noteRead()
                 let taken = unsafe room.withUnsafeBytes { unsafe session.receive(UnsafeRawBufferPointer(rebasing: $0[..<count])) }
                 guard taken else { return close("error reading from server: malformed HTTP/2") }
                 wantsFlush = true
@@ -229,6 +236,20 @@ package final class GRPCClientConnection: EventHandler, TimerHandler {
         return session?.write(to: &stream, limit: limits.writeAheadBytes)
     }
 
+    // MARK: Slow links
+
+    /// The time to add to a limit on silence: about two round trips, and zero on a fast network.
+    package var allowance: Interval { sampledProgress().allowance(now: loop.now) }
+    /// How long answers currently wait behind other data. It includes the time between two calls, so it is of use only with regular probes.
+    package var queueDelay: Interval { progress.queueDelay }
+    /// The start of the latest call that the server has begun to answer.
+    package var answeredThrough: Instant { progress.answeredThrough }
+
+    func sampledProgress() -> ConnectionProgress {
+        progress.sample(stream.descriptor, now: loop.now)
+        return progress
+    }
+
     // MARK: Time
 
     private var keepaliveTime: Interval { max(limits.keepaliveTime, .seconds(10)) }
@@ -240,6 +261,7 @@ package final class GRPCClientConnection: EventHandler, TimerHandler {
         guard limits.keepaliveTime > .zero, !isPingUnanswered else { return }
         let since = awaitedSince ?? max(lastReadAt, loop.now)
         awaitedSince = since
+        pingTimer.take()?.cancel()
         loop.cancel(timer)
         timer = loop.schedule(since + keepaliveTime, self)
     }
@@ -263,8 +285,21 @@ package final class GRPCClientConnection: EventHandler, TimerHandler {
         }
         pingSentAt = now
         session.sendPing()
-        timer = loop.schedule(now + limits.keepaliveTimeout, self)
+        awaitPing(behind: session.encodedBytes)
         needsFlush()
+    }
+
+    /// The ping waits behind an upload, so its time counts from its delivery.
+    private func awaitPing(behind position: Int) {
+        var delivery = ConnectionProgress.Delivery()
+        delivery.end = position
+        pingTimer = SilenceTimer(limits.keepaliveTimeout, on: loop) { [self] in
+            guard isPingUnanswered else { return (nil, .zero) }
+            let deliveredAt: Instant? = sampledProgress().advance(&delivery)
+            return (deliveredAt ?? progress.backlogAt, allowance)
+        } expire: { [self] in
+            checkKeepalive(loop.now)
+        }
     }
 }
 

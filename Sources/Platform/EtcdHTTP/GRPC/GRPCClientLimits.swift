@@ -17,8 +17,10 @@ package struct GRPCClientLimits: Sendable {
     package var resetBurst = 10_000
     package var resetsPerSecond = 1_000
 
-    /// From the first attempt to connect until the connection can be used.
+    /// When connecting or the handshake has taken this long, a channel starts another attempt.
     package var dialTimeout = Interval.seconds(2)
+    /// When connecting or the handshake is given up. At least 20 s, as in grpc-go, whatever the dial timeout is.
+    package var attemptTimeout: Interval { max(dialTimeout, .seconds(20)) }
     /// With open calls: ping after so much silence. Never less than ten seconds, as grpc-go, because servers cut off who pings more.
     package var keepaliveTime = Interval.seconds(10)
     /// Close when a ping is not answered within it.

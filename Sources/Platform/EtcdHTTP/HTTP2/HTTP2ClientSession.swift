@@ -132,11 +132,19 @@ final class HTTP2ClientSession {
 
     func data(_ id: Int32, _ bytes: RawSpan) {
         unsafe _ = nghttp2_session_consume_connection(session, bytes.byteCount)
-        if let call = call(id) { call.data(bytes) } else { unsafe _ = nghttp2_session_consume_stream(session, id, bytes.byteCount) }
+        connection.progress.frameAt = connection.lastReadAt
+        guard let call = call(id) else {
+            unsafe _ = nghttp2_session_consume_stream(session, id, bytes.byteCount)
+            return
+        }
+        call.noteData(on: connection.progress, now: connection.lastReadAt)
+        call.data(bytes)
     }
 
     func frameReceived(_ id: Int32, type: UInt8, flags: UInt8) {
         let endsStream = flags & UInt8(NGHTTP2_FLAG_END_STREAM.rawValue) != 0
+        if UInt32(type) != NGHTTP2_PING.rawValue { connection.progress.frameAt = connection.lastReadAt }
+        if UInt32(type) == NGHTTP2_HEADERS.rawValue { call(id)?.noteHeaders(on: connection.progress, now: connection.lastReadAt) }
         switch UInt32(type) {
         case NGHTTP2_HEADERS.rawValue where !endsStream: call(id)?.headEnded()
         case NGHTTP2_HEADERS.rawValue, NGHTTP2_DATA.rawValue: if endsStream { call(id)?.responseEnded() }
@@ -168,7 +176,11 @@ final class HTTP2ClientSession {
         guard let call = call(id) else { preconditionFailure("nghttp2 sends data of a call that is over") }
         unsafe output.append(RawSpan(_unsafeStart: header, byteCount: 9))
         if call.takeData(count, into: &output) { callsWithRoom.append(call) }
+        call.noteSent(through: encodedBytes, now: connection.loop.now)
     }
+
+    /// All bytes of the connection so far, including those that the socket has not taken yet.
+    var encodedBytes: Int { connection.progress.writtenBytes + output.count - written }
 
     /// Not from inside nghttp2: the handlers send at once.
     func announceRoom() {
@@ -197,7 +209,9 @@ final class HTTP2ClientSession {
                 if output.isEmpty { return true }
             }
             switch stream.write(output.span._extracting(unchecked: written, count: output.count - written)) {
-            case .bytes(let count): written += count
+            case .bytes(let count):
+                written += count
+                connection.progress.writtenBytes += count
             case .wouldBlock: return false
             case .ended: return nil
             }

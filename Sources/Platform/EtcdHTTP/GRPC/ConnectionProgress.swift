@@ -1,0 +1,108 @@
+import CEtcdSystem
+import EtcdBase
+import EtcdPlatform
+
+/// What moves on one client connection, and how long its round trips take. This distinguishes a slow link from a silent server.
+///
+/// It combines two sources. HTTP/2 frames come from the server's process, also through a TCP relay. The kernel's counters show what no frame does:
+/// an upload that drains, and packets of an incomplete TLS record. The kernel is asked only while an answer is late. Loop's thread.
+final class ConnectionProgress {
+    /// Follows one request through the socket's buffer.
+    struct Delivery {
+        /// The position of the request's last byte among the bytes that the connection sends.
+        var end: Int = 0
+        /// When the request was last found undelivered.
+        fileprivate var pendingAt: Instant?
+    }
+
+    /// The bytes that the socket has taken.
+    var writtenBytes: Int = 0
+    /// When the last frame arrived that belongs to a call or opens a window.
+    var frameAt: Instant = longAgo
+    /// When data last arrived so slowly that any answer may be queued behind it.
+    private(set) var backlogAt: Instant = longAgo
+    /// The start of the latest call whose answer has begun. The server has received everything that was sent before.
+    private(set) var answeredThrough: Instant = longAgo
+
+    private var kernel: TCPStatistics?
+    private var sampledAt: Instant = longAgo
+    private var hasReadSinceSample: Bool = false
+    private var deliveredBytes: Int = 0
+    private var deliveredAt: Instant = longAgo
+    /// An upper limit of the round trip that also covers the path behind a relay.
+    private var fastestAnswer: Interval?
+    private var lastProbe: (silence: Interval, answeredAt: Instant) = (.zero, longAgo)
+    /// The latest period in which a slow transfer advanced.
+    private var transfer: ClosedRange<Instant> = longAgo...longAgo
+
+    static let longAgo: Instant = Instant(nanoseconds: .min)
+    /// Every time limit has room for a round trip or a message that takes this long.
+    static let promptDelay: Interval = .milliseconds(100)
+    /// A server that was frozen answers late too, so an answer proves no longer round trip than this.
+    private static let answerDelayMax: Interval = .seconds(5)
+    /// How long a late probe or a slow transfer is remembered, and the longest stall that a transfer earns.
+    private static let memory: Interval = .seconds(2)
+
+    // MARK: Observations
+
+    func noteRead() { hasReadSinceSample = true }
+
+    func noteAnswer(toCallAt start: Instant, now: Instant) {
+        answeredThrough = max(answeredThrough, start)
+        fastestAnswer = min(fastestAnswer ?? Self.answerDelayMax, now - start)
+    }
+
+    func noteProbe(answeredAfter silence: Interval, now: Instant) { lastProbe = (min(silence, Self.answerDelayMax), now) }
+
+    func noteBacklog(now: Instant) {
+        backlogAt = now
+        noteTransfer(now: now)
+    }
+
+    private func noteTransfer(now: Instant) {
+        let continues: Bool = now < transfer.upperBound + Self.memory
+        transfer = (continues ? min(transfer.lowerBound, now) : now)...now
+    }
+
+    /// Reads the kernel's counters, at most once in a turn. A closed socket or a Unix socket has none.
+    func sample(_ descriptor: Int32, now: Instant) {
+        guard now > sampledAt else { return }
+        sampledAt = now
+        deliveredBytes = writtenBytes
+        guard let current = TCPStatistics(descriptor) else { return }
+        var undelivered: Int32 = 0
+        if current.hasUndeliveredData, unsafe ioctl(descriptor, UInt(TIOCOUTQ), &undelivered) == 0 { deliveredBytes -= Int(undelivered) }
+        if let kernel {
+            if current.deliveredPackets != kernel.deliveredPackets { deliveredAt = now }
+            if current.receivedPackets != kernel.receivedPackets, !hasReadSinceSample { noteBacklog(now: now) }
+        }
+        kernel = current
+        hasReadSinceSample = false
+    }
+
+    // MARK: Conclusions
+
+    /// Returns when the request came closer to the server, if it has since the last look. Data behind the request does not count, because the
+    /// kernel of a frozen server acknowledges new requests too.
+    func advance(_ delivery: inout Delivery) -> Instant? {
+        let hasAdvanced: Bool = delivery.pendingAt.map { deliveredAt > $0 } ?? false
+        let isPending: Bool = deliveredBytes < min(delivery.end, writtenBytes)
+        delivery.pendingAt = isPending ? sampledAt : nil
+        if hasAdvanced, isPending { noteTransfer(now: sampledAt) }
+        return hasAdvanced ? deliveredAt : nil
+    }
+
+    /// Two round trips, which leaves time for a retransmission. A slow transfer may also stall for half of the time that it has taken.
+    func allowance(now: Instant) -> Interval {
+        let isProbeRecent: Bool = now < lastProbe.answeredAt + lastProbe.silence.scaled(by: 2) + Self.memory
+        let ofKernel: Interval = kernel.map { $0.roundTrip + $0.roundTripVariation } ?? .zero
+        let roundTrip: Interval = max(ofKernel, fastestAnswer ?? .zero, isProbeRecent ? lastProbe.silence : .zero)
+        let forRoundTrips: Interval = max(.zero, roundTrip - Self.promptDelay).scaled(by: 2)
+        let forTransfer: Interval = min(Interval(nanoseconds: (transfer.upperBound - transfer.lowerBound).nanoseconds / 2), Self.memory)
+        let isTransferRecent: Bool = now < transfer.upperBound + forRoundTrips + forTransfer + Self.memory
+        return isTransferRecent ? forRoundTrips + forTransfer : forRoundTrips
+    }
+
+    /// For how long data has moved since the start of the latest answered call.
+    var queueDelay: Interval { max(.zero, max(frameAt, transfer.upperBound) - answeredThrough) }
+}

@@ -22,6 +22,8 @@ public final class BlockingClient {
     /// How long a call without `timeout` may be without a member, in seconds; nil: for ever. One that a member has taken lasts as long as that
     /// answers pings.
     package var reachTimeout: Double?
+    /// How long each call may be without progress. It takes the place of `timeout` where no user has chosen a limit.
+    package var silenceMax: Interval?
     /// Header fields that go with every call from now on, besides the login. Names are case-insensitive and consist of letters, digits,
     /// `-`, `_` and `.`; values are printable ASCII. Anything else fails the call before it is sent (`internal`, code 13).
     public var metadata: [String: String] = [:] {
@@ -81,9 +83,11 @@ public final class BlockingClient {
         on channel: Channel? = nil
     ) throws(ClientError) -> Response {
         var outcome: Result<Bytes, GRPCStatus>?
-        let call = (channel ?? self.channel).unary(method, request.encoded(), deadline: deadline, repeatable: repeatable) { outcome = $0 }
+        let call = (channel ?? self.channel).unary(method, request.encoded(), deadline: deadline, silenceMax: silenceMax, repeatable: repeatable) {
+            outcome = $0
+        }
         if timeout == nil, let reachTimeout {
-            try wait(for: call, reachingWithin: Interval(seconds: reachTimeout)) { outcome != nil }
+            try wait(for: call, on: channel ?? self.channel, reachingWithin: Interval(seconds: reachTimeout)) { outcome != nil }
         }
         while true {
             if let outcome { return try Response(answer: outcome) }
@@ -91,15 +95,16 @@ public final class BlockingClient {
         }
     }
 
-    private func wait(for call: UnaryCall, reachingWithin patience: Interval, until isOver: () -> Bool) throws(ClientError) {
+    private func wait(for call: UnaryCall, on channel: Channel, reachingWithin patience: Interval, until isOver: () -> Bool) throws(ClientError) {
         var limit = Clock.now + patience
         while !isOver() {
             let wasAtMember = call.isAtMember
-            guard wasAtMember || Clock.now < limit else {
+            let end: Instant = wasAtMember ? .distantFuture : limit + channel.connectAllowance
+            guard Clock.now < end else {
                 call.cancel()
                 throw ClientError(GRPCStatus(code: GRPCCode.deadlineExceeded, message: "context deadline exceeded", mayHaveRun: false))
             }
-            loop.turn(until: wasAtMember ? nil : limit)
+            loop.turn(until: wasAtMember ? nil : end)
             if wasAtMember { limit = Clock.now + patience }
         }
     }

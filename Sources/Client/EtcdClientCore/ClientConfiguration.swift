@@ -6,7 +6,7 @@ import EtcdPlatform
 public struct ClientConfiguration: Sendable {
     /// The members to choose from. At least one, else no client can be made.
     public var endpoints: [Endpoint]
-    /// How long one attempt to connect may take, in seconds.
+    /// Seconds after which an unfinished attempt to connect is followed by another. The first one is still used if it succeeds within 20 s.
     public var dialTimeout: Double = 2
     /// Seconds after which a silent server is pinged while calls are open; at least 10.
     public var keepaliveTime: Double = 2

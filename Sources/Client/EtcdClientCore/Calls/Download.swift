@@ -5,7 +5,7 @@ import EtcdWire
 
 extension BlockingClient {
     /// Sends one request and hands over each message of its answer, until the stream ends or `take` returns false. A member has to be reached
-    /// within `timeout`, the first message has to come before `deadline`, and each within `silenceMax`. The whole may take any time.
+    /// within `timeout`, the first message has to come before `deadline`, and no silence may exceed `silenceMax`. The whole may take any time.
     func download<Response: WireMessage>(
         _ method: GRPCMethod, _ request: some WireMessage, startingBy deadline: Instant, silenceMax: Interval? = nil,
         _ take: @escaping (Response) -> Bool
@@ -13,15 +13,18 @@ extension BlockingClient {
         var tokensReplaced = 0
         while true {
             let tokenNumber = channel.login.tokenNumber
-            let reachBy = min(deadline, self.deadline)
+            let ownLimit: Instant = self.silenceMax.map { Clock.now + $0 } ?? .distantFuture
+            let givenLimit: Instant = min(deadline, self.deadline)
+            var reachBy: Instant { min(givenLimit, ownLimit + channel.connectAllowance) }
             if channel.login.mustSignInFirst {
                 try signIn(by: reachBy)
                 continue
             }
             let download = Download(channel, method, request.encoded()) { bytes in (try? Response(decoding: bytes)).map(take) }
+            let silence: SilenceTimer? = silenceMax.map { SilenceTimer($0, on: loop, observe: download.observe, expire: download.giveUp) }
+            defer { silence?.cancel() }
             while download.outcome == nil {
-                var limit = download.hasBegun ? .distantFuture : download.isAtMember ? deadline : reachBy
-                if let silenceMax { limit = min(limit, download.heardAt + silenceMax) }
+                let limit = download.hasBegun ? .distantFuture : download.isAtMember ? deadline : reachBy
                 if Clock.now < limit { loop.turn(until: limit == .distantFuture ? nil : limit) } else { download.giveUp() }
             }
             guard let status = download.outcome, !status.isOK else { return }
@@ -39,7 +42,7 @@ private final class Download: GRPCClientCallHandler {
     private(set) var outcome: GRPCStatus?
     private(set) var hasBegun = false
     /// Since when the next message is awaited. The time that the receiver takes does not count.
-    private(set) var heardAt = Clock.now
+    private var heardAt = Clock.now
     /// The receiver has ended the transfer.
     private(set) var isUnwanted = false
     /// Nil for a message that cannot be decoded, false when no more is wanted.
@@ -69,6 +72,8 @@ private final class Download: GRPCClientCallHandler {
     }
 
     var isAtMember: Bool { call?.connection != nil }
+
+    func observe() -> SilenceTimer.Observation { (max(heardAt, call?.progressAt() ?? heardAt), call?.allowance ?? .zero) }
 
     func giveUp() {
         let text = isAtMember ? "context deadline exceeded" : channel.unavailableText

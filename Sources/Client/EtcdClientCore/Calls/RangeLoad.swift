@@ -14,6 +14,8 @@ package final class RangeLoad {
 
     private let channel: Channel
     private let range: RawKeyRange
+    /// How long a page may be without progress.
+    var silenceMax: Interval = .seconds(10)
     private let done: (Outcome) -> Void
     private var call: UnaryCall?
     private var pages: RangePages
@@ -29,7 +31,7 @@ package final class RangeLoad {
 
     package func start() {
         let sentAt: Instant = Clock.now
-        call = channel.unary(.range, pages.request.encoded(), deadline: Clock.now + .seconds(10)) { [self] outcome in
+        call = channel.unary(.range, pages.request.encoded(), deadline: .distantFuture, silenceMax: silenceMax) { [self] outcome in
             // A member that has started since the last page may have another history.
             if case .success = outcome, hasKeys, (call?.connectedAt ?? sentAt) > sentAt { return startAgain() }
             do throws(ClientError) { take(try .init(answer: outcome), bytes: (try? outcome.get().count) ?? 0) } catch {
@@ -48,7 +50,10 @@ package final class RangeLoad {
         start()
     }
 
-    var hasKeys: Bool { !keys.isEmpty }
+    private var hasKeys: Bool { !keys.isEmpty }
+
+    /// A page has arrived or is arriving.
+    var hasBegun: Bool { hasKeys || call?.hasAnswerBegun == true }
 
     package func cancel() { call?.cancel() }
 

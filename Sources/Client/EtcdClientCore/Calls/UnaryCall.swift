@@ -29,14 +29,17 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
     /// The number of the token that the present attempt carries.
     private var tokenNumber = 0
     private var tokensReplaced = 0
-    /// After this time without an answer the request is sent once more, by `twin`. The first answer counts.
+    private var silenceTimer: SilenceTimer?
+    /// After this time without progress the request is sent once more, by `twin`. The first answer counts.
     private var patience: Interval = .zero
-    private var twinTimer: TimerID?
+    private var twinTimer: SilenceTimer?
     private var twin: UnaryCall?
+    /// The call whose twin this is.
+    private weak var original: UnaryCall?
     /// The twin is not sent to a member that has the request already.
     private var needsAnotherMember: Bool = false
     /// The answer is on its way, however slowly.
-    private var hasAnswerBegun: Bool = false
+    private(set) var hasAnswerBegun: Bool = false
     /// Where the same request is unanswered or was refused.
     fileprivate var avoided: [GRPCClientConnection] = []
     fileprivate var fields: GRPCMetadata?
@@ -73,12 +76,12 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
     }
 
     /// A member has the request, as far as this side knows.
-    package var isAtMember: Bool { call?.connection != nil }
+    package var isAtMember: Bool { connection != nil }
 
     /// To that member.
-    package var connection: GRPCClientConnection? { call?.connection }
+    package var connection: GRPCClientConnection? { call?.connection ?? twin?.connection }
 
-    /// For a read that is under way: without an answer after this time, it is also sent to another member. One that is cut off from its peers
+    /// For a read that is under way: without progress for this time, it is also sent to another member. One that is cut off from its peers
     /// answers probes, but no linearizable read. Only on a channel that leaves silent members.
     package func askAnotherMember(after patience: Interval) {
         guard done != nil, isRepeatable, twinTimer == nil, channel.configuration.silence != nil else { return }
@@ -91,11 +94,28 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
         done = nil
         call?.cancel()
         channel.loop.cancel(timer)
-        if let twinTimer { channel.loop.cancel(twinTimer) }
+        silenceTimer?.cancel()
+        twinTimer?.cancel()
         twin.take()?.cancel()
     }
 
-    package func began(_ metadata: GRPCMetadata, on call: GRPCClientCall) { hasAnswerBegun = !method.staysOpen }
+    package func began(_ metadata: GRPCMetadata, on call: GRPCClientCall) {
+        guard !method.staysOpen else { return }
+        hasAnswerBegun = true
+        // The answer may be large, so it is downloaded from one member only.
+        original?.yieldToTwin()
+        guard let twin = twin.take() else { return }
+        twin.cancel()
+        sendAgain(after: patience)
+    }
+
+    private func yieldToTwin() {
+        hasAnswerBegun = true
+        channel.passOver(call?.connection)
+        call.take()?.cancel()
+        channel.loop.cancel(timer)
+        original?.yieldToTwin()
+    }
 
     package func received(_ message: Bytes, on call: GRPCClientCall) {
         response = message
@@ -176,13 +196,37 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
 
     private func pause() { timer = channel.loop.schedule(min(Clock.now + backoff.next(), deadline), self) }
 
-    fileprivate func sendAgain(after patience: Interval) {
-        self.patience = patience
-        if Clock.now + patience < deadline { twinTimer = channel.loop.schedule(Clock.now + patience, self, tag: 1) }
+    package func timerFired(_ tag: UInt64, now: Instant) { start() }
+
+    // MARK: Silence
+
+    /// A repeated attempt counts only when its answer has begun. Otherwise members that keep refusing the request would keep the call alive.
+    private func progressAt() -> Instant? {
+        let isFirstAttempt: Bool = attempt + returns + refusals == 0 && original == nil
+        let own: Instant? = isFirstAttempt || hasAnswerBegun ? call?.progressAt() : nil
+        return own ?? twin?.progressAt()
     }
 
-    package func timerFired(_ tag: UInt64, now: Instant) {
-        guard tag == 1 else { return start() }
+    fileprivate func limitSilence(to limit: Interval) {
+        silenceTimer = SilenceTimer(limit, on: channel.loop) { [self] in
+            (progressAt(), connection?.allowance ?? channel.connectAllowance)
+        } expire: { [self] in
+            if let call { return call.timeOut() }
+            failed(GRPCStatus(code: GRPCCode.deadlineExceeded, message: "context deadline exceeded", mayHaveRun: false), on: nil)
+        }
+    }
+
+    fileprivate func sendAgain(after patience: Interval) {
+        self.patience = patience
+        guard Clock.now + patience < deadline else { return }
+        twinTimer = SilenceTimer(patience, on: channel.loop) { [self] in
+            (attempt == 0 ? call?.progressAt() : nil, connection?.allowance ?? .zero)
+        } expire: { [self] in
+            startTwin()
+        }
+    }
+
+    private func startTwin() {
         guard let connection, !hasAnswerBegun, !needsAnotherMember || channel.member(besides: avoided + [connection]) != nil else {
             return sendAgain(after: patience)
         }
@@ -191,6 +235,7 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
             self?.takeFromTwin($0)
         }
         (twin.fields, twin.avoided, twin.needsAnotherMember) = (fields, avoided + [connection], needsAnotherMember)
+        twin.original = self
         self.twin = twin
         twin.sendAgain(after: patience.scaled(by: 2))
         twin.start()
@@ -198,13 +243,13 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
 
     private func takeFromTwin(_ outcome: Result<Bytes, GRPCStatus>) {
         connectedAt = twin?.connectedAt ?? .distantFuture
-        if case .success = outcome { channel.passOver(connection) }
+        if case .success = outcome { channel.passOver(call?.connection) }
         finish(outcome)
     }
 
     private func finish(_ outcome: Result<Bytes, GRPCStatus>) {
         guard let done = done.take() else { return }
-        if twinTimer != nil { cancel() }
+        if twinTimer != nil || silenceTimer != nil { cancel() }
         guard earlierMayHaveRun, case .failure(var status) = outcome else { return done(outcome) }
         status.mayHaveRun = true
         done(.failure(status))
@@ -218,14 +263,17 @@ extension Channel {
     /// `patience` is for a repeatable request that a member passes on to its leader, and that is lost if the leader is frozen. A channel that
     /// leaves silent members also sends it again after this time, which then doubles, and to another member if there is one. `fields` are added
     /// to the metadata. It is sent on one of the connections in `avoiding` only if there is no other.
+    ///
+    /// `silenceMax` is for a time limit that no user has chosen: the call times out only when it has made no progress for that long.
     @discardableResult
     package func unary(
-        _ method: GRPCMethod, _ request: Bytes, deadline: Instant, needsLeader: Bool = false, repeatable: Bool = false,
+        _ method: GRPCMethod, _ request: Bytes, deadline: Instant, silenceMax: Interval? = nil, needsLeader: Bool = false, repeatable: Bool = false,
         patience: Interval? = nil, fields: GRPCMetadata? = nil, avoiding: [GRPCClientConnection] = [],
         _ done: @escaping (Result<Bytes, GRPCStatus>) -> Void
     ) -> UnaryCall {
         let call = UnaryCall(self, method, request, deadline: deadline, needsLeader: needsLeader, repeatable: repeatable, done)
         if let patience, configuration.silence != nil, repeatable || method.isRepeatable { call.sendAgain(after: patience) }
+        if let silenceMax { call.limitSilence(to: silenceMax) }
         (call.fields, call.avoided) = (fields, avoiding)
         call.start()
         return call

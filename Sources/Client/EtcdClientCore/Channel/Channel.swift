@@ -153,7 +153,7 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
     private func isBeyond(_ bound: CallQueueBound, _ call: GRPCClientCall) -> Bool {
         let since = unreachableSince ?? Clock.now
         unreachableSince = since
-        guard Clock.now < since + bound.patience, waiting.count < bound.callsMax else { return true }
+        guard Clock.now < since + bound.patience + connectAllowance, waiting.count < bound.callsMax else { return true }
         guard waiting.reduce(call.queuedBytes, { $0 + $1.queuedBytes }) <= bound.bytesMax else { return true }
         if waiting.isEmpty { schedule(since + bound.patience) }
         return false
@@ -168,7 +168,8 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
     package func timerFired(_ tag: UInt64, now: Instant) {
         guard let bound = configuration.queueBound, let unreachableSince else { return }
         // A member may have come and gone meanwhile.
-        guard unreachableSince + bound.patience <= now else { return schedule(unreachableSince + bound.patience) }
+        let limit: Instant = unreachableSince + bound.patience + connectAllowance
+        guard limit <= now else { return schedule(limit) }
         let calls = waiting
         waiting = []
         endedWaiting = 0
@@ -281,6 +282,9 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
         }
     }
 
+    /// Whether a member gets new calls only when all others are slow too. Its open calls stay.
+    package func markSlow(_ endpoint: Endpoint, _ isSlow: Bool) { for link in links where link.endpoint == endpoint { link.isSlow = isSlow } }
+
     /// Whether a long call should move: its member is left out, or no longer listed, and another can take it.
     package func hasBetterMember(than connection: GRPCClientConnection?) -> Bool {
         (links.filter(\.isLeftOut) + retired).contains { $0.isOver(connection) } && links.contains { !$0.isLeftOut && $0.usable != nil }
@@ -295,6 +299,7 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
     /// that is left out.
     private func rotate(except others: [GRPCClientConnection]) -> EndpointLink? {
         let now = Clock.now
+        if let prompt = next(except: others, now, where: { !$0.isLeftOut && !$0.isSlow && $0.passedOverUntil <= now }) { return prompt }
         return next(except: others, now) { !$0.isLeftOut && $0.passedOverUntil <= now } ?? next(except: others, now) { !$0.isLeftOut }
             ?? next(except: others, now) { !$0.isBarred }
     }
@@ -310,6 +315,18 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
 
     /// A member takes calls now.
     package var hasMember: Bool { links.contains { $0.usable != nil } }
+
+    /// The time to add to a limit on silence for the slowest link: about two round trips, and zero on a fast network.
+    package var allowance: Interval { links.map(\.allowance).max() ?? .zero }
+
+    /// The allowance of the nearest member that takes calls.
+    var leastAllowance: Interval { links.compactMap { $0.usable?.allowance }.min() ?? .zero }
+
+    /// The allowance for a wait that includes connecting. TCP, TLS, HTTP/2 and the first call take up to five round trips.
+    package var connectAllowance: Interval { allowance.scaled(by: 3) }
+
+    /// A member's machine has accepted a connection that is not ready yet.
+    package var isHandshaking: Bool { links.contains(where: \.isHandshaking) }
 
     /// An attempt to connect to a member is under way.
     var isConnecting: Bool { links.contains(where: \.isConnecting) }

@@ -13,6 +13,8 @@ final class EndpointLink: ConnectorDelegate, GRPCClientConnectionDelegate, GRPCC
 
     /// Until then this member counts as a learner, which refuses most calls, or as cut off from its peers. Both may end at any time.
     var passedOverUntil = Instant(nanoseconds: .min)
+    /// It answers later than a nearby member would. It keeps its calls, but other members get the new ones.
+    var isSlow: Bool = false
     /// Other members are better.
     var isLeftOut = false
     var isBarred: Bool = false
@@ -24,6 +26,13 @@ final class EndpointLink: ConnectorDelegate, GRPCClientConnectionDelegate, GRPCC
     private unowned let channel: Channel
     private var connection: GRPCClientConnection?
     private var connector: Connector?
+    /// The oldest attempt that has exceeded the dial timeout. It races the later attempts: they find a member that has returned, and it reaches a
+    /// distant one.
+    private var overdue: (connector: Connector?, connection: GRPCClientConnection?, address: SocketAddress)?
+    private var dialTimer: SilenceTimer?
+    private var usesTunnel: Bool = false
+    /// The allowance of the last connection.
+    private var formerAllowance: Interval = .zero
     /// Where `connection` leads, until it is ready.
     private var dialled: SocketAddress?
     /// Addresses that took a connection and then did not speak gRPC.
@@ -39,7 +48,7 @@ final class EndpointLink: ConnectorDelegate, GRPCClientConnectionDelegate, GRPCC
     /// When the member's machine last took a connection.
     private(set) var connectedAt: Instant = Instant(nanoseconds: .min)
     /// The probe that has no answer yet.
-    private var openProbe: (call: GRPCClientCall, sentAt: Instant)?
+    private var openProbe: GRPCClientCall?
     /// Calls with a request so long that a probe may have to wait behind it.
     private var uploads: [GRPCClientCall] = []
     /// A second connection, on which the member can be heard while a probe waits behind an upload.
@@ -60,6 +69,11 @@ final class EndpointLink: ConnectorDelegate, GRPCClientConnectionDelegate, GRPCC
 
     /// An attempt to connect is under way.
     var isConnecting: Bool { connector != nil || connection?.canOpenCalls == false }
+
+    /// The member's machine has accepted a connection that is not ready yet.
+    var isHandshaking: Bool { connection?.canOpenCalls == false || overdue?.connection != nil }
+
+    var allowance: Interval { (connection ?? overdue?.connection)?.allowance ?? formerAllowance }
 
     func isOver(_ connection: GRPCClientConnection?) -> Bool { connection != nil && connection === self.connection }
 
@@ -84,7 +98,11 @@ final class EndpointLink: ConnectorDelegate, GRPCClientConnectionDelegate, GRPCC
         destination.suspectAddresses = suspectAddresses
         let resolver = resolver ?? Resolver(channel.loop)
         self.resolver = resolver
-        let made = Connector(destination, dialer: channel.configuration.dialer ?? .plain, resolver: resolver, timeout: channel.limits.dialTimeout)
+        if case .tunnel = place { usesTunnel = true }
+        // Only the connector can say which step of a tunnel has timed out. Its limit grows with each attempt instead.
+        let limits: GRPCClientLimits = channel.limits
+        let timeout: Interval = usesTunnel ? limits.dialTimeout.backedOff(times: attempts, upTo: limits.attemptTimeout) : limits.attemptTimeout
+        let made = Connector(destination, dialer: channel.configuration.dialer ?? .plain, resolver: resolver, timeout: timeout)
         connector = made
         made.start(self)
     }
@@ -94,8 +112,7 @@ final class EndpointLink: ConnectorDelegate, GRPCClientConnectionDelegate, GRPCC
     func close(_ reason: String = "grpc: the client connection is closing") {
         isClosed = true
         channel.loop.cancel(timer)
-        connector?.cancel()
-        connector = nil
+        endAttempts()
         resolver = nil
         uploads = []
         witness.take()?.close()
@@ -113,6 +130,37 @@ final class EndpointLink: ConnectorDelegate, GRPCClientConnectionDelegate, GRPCC
         timer = channel.loop.schedule(Clock.now + .seconds(1), self)
     }
 
+    // MARK: Slow attempts
+
+    private func limitAttempt(to address: SocketAddress) {
+        dialTimer?.cancel()
+        dialTimer = SilenceTimer(channel.limits.dialTimeout, on: channel.loop) { [self] in
+            (nil, connection?.allowance ?? .zero)
+        } expire: { [self] in
+            setAttemptAside(to: address)
+        }
+    }
+
+    private func setAttemptAside(to address: SocketAddress) {
+        let isKept: Bool = overdue == nil && !isSpare
+        if isKept { overdue = (connector, connection, address) }
+        if let late = connector.take() {
+            if !isKept { late.cancel() }
+            report(.timedOut(address))
+        } else if let late = connection.take() {
+            if !isKept { late.close() }
+            reportEnd(of: late, "i/o timeout")
+        }
+    }
+
+    private func endAttempts() {
+        dialTimer.take()?.cancel()
+        connector.take()?.cancel()
+        guard let late = overdue.take() else { return }
+        late.connector?.cancel()
+        late.connection?.close()
+    }
+
     // MARK: Silence
 
     var hasBeenReady: Bool { address != nil }
@@ -121,29 +169,32 @@ final class EndpointLink: ConnectorDelegate, GRPCClientConnectionDelegate, GRPCC
 
     /// Since when nothing has come although a probe is open.
     var silentSince: Instant? {
-        openProbe.flatMap { isOver($0.call.connection) ? max($0.sentAt, heardAt, witness?.usable?.lastReadAt ?? heardAt) : nil }
+        guard let openProbe, isOver(openProbe.connection), let progressAt = openProbe.progressAt() else { return nil }
+        return max(progressAt, heardAt, witness?.usable?.lastReadAt ?? heardAt)
     }
 
     var isUploading: Bool { !uploads.isEmpty }
 
-    /// That the bytes of an upload leave says nothing: a relay or the kernel of a frozen member takes them too. So the member itself is asked.
+    /// A relay takes the bytes of an upload long before the member has them, so the member itself is asked.
     func attendToUploads() {
         uploads.removeAll { $0.isOver || !isOver($0.connection) }
         guard isUploading else { return witness.take()?.close() ?? () }
-        guard silentSince != nil else { return }
+        // While the upload visibly advances, a second connection would only compete with it.
+        guard let since = silentSince, Clock.now - since >= allowance.divided(by: 2) else { return }
         if let witness, witness.usable != nil || witness.isConnecting { return witness.probe() }
         witness = dialSpare(avoiding: [])
     }
 
     /// Asks for a sign of life, which any answer is. It is a call, because servers disconnect a client that pings this often.
     func probe() {
-        guard silentSince == nil, let usable else { return }
-        openProbe?.call.cancel()
+        guard !isOver(openProbe?.connection), let usable else { return }
+        openProbe?.cancel()
         let call: GRPCClientCall = GRPCClientCall(GRPCMethod.healthCheck.path, metadata: channel.metadata, self)
         call.send(Bytes())
         call.closeSend()
-        openProbe = (call, Clock.now)
-        if !usable.start(call) { openProbe.take()?.call.cancel() }
+        call.isProbe = true
+        openProbe = call
+        if !usable.start(call) { openProbe.take()?.cancel() }
     }
 
     func received(_ message: Bytes, on call: GRPCClientCall) {}
@@ -174,22 +225,31 @@ final class EndpointLink: ConnectorDelegate, GRPCClientConnectionDelegate, GRPCC
 
     func connector(_ connector: Connector, tries address: SocketAddress) {
         if !isSpare { channel.onConnection?(endpoint, "connecting to \(address)") }
+        if connector === self.connector, !usesTunnel { limitAttempt(to: address) }
     }
 
     func connector(_ connector: Connector, connected stream: consuming ByteStream, to address: SocketAddress) {
-        self.connector = nil
         let made = GRPCClientConnection(
             stream, on: channel.loop, address: address.description, authority: endpoint.authority, isSecure: isSecure, limits: channel.limits)
         made.delegate = self
         made.writer = channel.writer
-        do throws(SystemError) { try made.start() } catch { return fail(Connector.Failure.connect(address, error).goText) }
+        do throws(SystemError) { try made.start() } catch { return self.connector(connector, failed: .connect(address, error)) }
+        connectedAt = Clock.now
+        guard connector === self.connector else { return overdue = (nil, made, address) }
+        self.connector = nil
         connection = made
         dialled = address
-        connectedAt = Clock.now
+        limitAttempt(to: address)
     }
 
     func connector(_ connector: Connector, failed failure: Connector.Failure) {
+        guard connector === self.connector else { return overdue = nil }
         self.connector = nil
+        dialTimer.take()?.cancel()
+        report(failure)
+    }
+
+    private func report(_ failure: Connector.Failure) {
         if !isSpare { channel.onConnection?(endpoint, "no connection: \(failure)") }
         fail(failure.goText)
     }
@@ -197,6 +257,14 @@ final class EndpointLink: ConnectorDelegate, GRPCClientConnectionDelegate, GRPCC
     // MARK: The connection's side
 
     func ready(_ connection: GRPCClientConnection) {
+        if connection === overdue?.connection {
+            dialled = overdue.take()?.address
+            channel.loop.cancel(timer)
+            let later: GRPCClientConnection? = self.connection
+            self.connection = connection
+            later?.close()
+        }
+        endAttempts()
         guard !isSpare else { return }
         attempts = 0
         address = dialled
@@ -217,8 +285,15 @@ final class EndpointLink: ConnectorDelegate, GRPCClientConnectionDelegate, GRPCC
     }
 
     func closed(_ connection: GRPCClientConnection, _ reason: String) {
+        if connection === overdue?.connection { overdue = nil }
         guard connection === self.connection else { return }
         self.connection = nil
+        dialTimer.take()?.cancel()
+        reportEnd(of: connection, reason)
+    }
+
+    private func reportEnd(of connection: GRPCClientConnection, _ reason: String) {
+        formerAllowance = connection.allowance
         guard !isClosed, !isSpare else { return }
         guard !isRetired else { return retire() }
         channel.linkIsLost()

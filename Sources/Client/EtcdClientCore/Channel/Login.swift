@@ -105,10 +105,11 @@ package final class Login {
             $0.password = password
         }
         // A server that does not answer must not hold up the calls that have no deadline.
-        let limit: Instant = min(deadline, Clock.now + .seconds(30))
+        let limit: Interval = .seconds(30)
         channel.preferLastHeard()
         let needsLeader: Bool = channel.configuration.silence != nil
-        channel.unary(.authenticate, request.encoded(), deadline: limit, needsLeader: needsLeader, patience: .seconds(2)) { [weak self] outcome in
+        channel.unary(.authenticate, request.encoded(), deadline: deadline, silenceMax: limit, needsLeader: needsLeader, patience: .seconds(2)) {
+            [weak self] outcome in
             guard let self else { return }
             guard self.account?.user == account.user, self.account?.password == account.password else { return signIn(deadline: deadline) }
             if case .failure(let status) = outcome, status.message == GRPCError.authFailed.text, let next = others.first {

@@ -2,7 +2,7 @@ import EtcdBase
 import EtcdHTTP
 import EtcdPlatform
 
-/// How long a member may say nothing. A frozen one is left after `quiet` and `answer` together.
+/// How long a member may say nothing. A frozen one is left after `quiet` and `answer` together. A slow link adds its allowance.
 package struct SilenceLimits: Sendable {
     /// A connection with open calls is probed after so much silence.
     package var quiet: Interval = .milliseconds(700)
@@ -50,7 +50,8 @@ final class SilenceCheck: TimerHandler {
     func admits(_ link: EndpointLink, now: Instant) -> Bool {
         if channel.links.count == 1 || now < link.heardAt + limits.trust { return true }
         link.probe()
-        return false
+        // If all members are distant, waiting for the probe would double the time of the call.
+        return channel.leastAllowance >= limits.trust && works(link, now)
     }
 
     private func schedule(_ at: Instant) {
@@ -64,12 +65,14 @@ final class SilenceCheck: TimerHandler {
         let busy: [EndpointLink] = (channel.links + channel.retired).filter { ($0.usable?.openCalls ?? 0) > 0 }
         guard !channel.isClosed, channel.hasWaitingCalls || !busy.isEmpty else { return stop() }
         if channel.links.contains(where: { works($0, now) }) { endOutage() } else { dialSpares(now) }
-        let due: Instant? = busy.map { link in link.silentSince.map { link.isUploading ? now : $0 + limits.doubt } ?? link.heardAt + limits.quiet }
-            .min()
+        let due: Instant? = busy.map { $0.silentSince == nil ? $0.heardAt + limits.quiet : now }.min()
         schedule(max(outage == nil ? due ?? now : now, now + Self.troubleTick))
     }
 
-    private func works(_ link: EndpointLink, _ now: Instant) -> Bool { link.usable != nil && now < (link.silentSince ?? now) + limits.doubt }
+    private func works(_ link: EndpointLink, _ now: Instant) -> Bool {
+        guard let since = link.silentSince else { return link.usable != nil }
+        return link.usable != nil && now < since + limits.doubt + link.allowance
+    }
 
     private func examine(_ link: EndpointLink, _ now: Instant) {
         link.attendToUploads()
@@ -77,8 +80,10 @@ final class SilenceCheck: TimerHandler {
         guard let since = link.silentSince else { return now < link.heardAt + limits.quiet ? () : link.probe() }
         guard now >= since + limits.doubt else { return }
         let others: [EndpointLink] = channel.links.filter { $0 !== link && $0.usable != nil }
-        guard others.contains(where: { $0.heardAt >= since + limits.doubt }) else { return others.forEach { $0.probe() } }
-        if now >= since + limits.answer { connection.close("the member does not answer") }
+        // The links may share a queue. Only the answer to a later request shows that this probe has had the time to pass it.
+        let answering: [EndpointLink] = others.filter { ($0.usable?.answeredThrough ?? since) >= since + limits.doubt }
+        guard let shared = answering.map(\.allowance).min() else { return others.forEach { $0.probe() } }
+        if now >= since + limits.answer + max(link.allowance, shared) { connection.close("the member does not answer") }
     }
 
     // MARK: While no member answers
@@ -88,17 +93,17 @@ final class SilenceCheck: TimerHandler {
         let since: Instant = outage?.since ?? now
         guard now >= outage?.nextDial ?? now else { return }
         let pause: Interval = min(max(Interval(nanoseconds: (now - since).nanoseconds / 20), .milliseconds(150)), .seconds(2))
-        outage = (since, now + pause)
+        outage = (since, now + max(pause, min(channel.allowance, .seconds(2))))
         spares.removeAll { $0.usable == nil && !$0.isConnecting }
         for link in channel.links where link.hasBeenReady {
-            let isTaken: Bool = (spares + [link]).contains { $0.endpoint == link.endpoint && now < $0.connectedAt + limits.answer }
+            let isTaken: Bool = (spares + [link]).contains { $0.endpoint == link.endpoint && now < $0.connectedAt + limits.answer + $0.allowance }
             if !isTaken { spares.append(link.dialSpare()) }
         }
     }
 
     /// A member that wakes up answers on both connections. The old one gets a moment for that, because it may have writes.
     private func adoptSpares(_ now: Instant) {
-        for spare in spares where (spare.usable?.readyAt ?? .distantFuture) + Self.troubleTick <= now {
+        for spare in spares where (spare.usable?.readyAt ?? .distantFuture) + Self.troubleTick + spare.allowance <= now {
             guard let old = channel.links.first(where: { $0.endpoint == spare.endpoint && !works($0, now) }) else { continue }
             spares.removeAll { $0 === spare }
             channel.replace(old, with: spare)

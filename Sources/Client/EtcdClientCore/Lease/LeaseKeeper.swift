@@ -20,6 +20,8 @@ package final class LeaseKeeper: TimerHandler {
     private let renewal: LeaseRenewal
     private let report: (Outcome) -> Void
     private var expiry: TimerID = .none
+    /// Until the first answer, if the lease's time is unknown: when to give up on a fast network.
+    private var guessedExpiry: Instant?
 
     /// Begins at once. `report` is called for every renewal and once for the end. `lasting`: what the lease is known to have left.
     package init(_ channel: Channel, lease: Int64, lasting: Interval = .zero, _ report: @escaping (Outcome) -> Void) {
@@ -30,6 +32,7 @@ package final class LeaseKeeper: TimerHandler {
         let timeToLive: Interval = max(lasting, channel.limits.dialTimeout + .seconds(1))
         renewal = LeaseRenewal(channel, lease: lease, timeToLive: timeToLive, renewalsPerLife: 3)
         expiry = channel.loop.schedule(Clock.now + timeToLive, self)
+        if lasting == .zero { guessedExpiry = Clock.now + timeToLive }
         renewal.start(renewedAt: nil, take)
     }
 
@@ -38,11 +41,15 @@ package final class LeaseKeeper: TimerHandler {
         renewal.stop()
     }
 
-    package func timerFired(_ tag: UInt64, now: Instant) { end(.expired) }
+    package func timerFired(_ tag: UInt64, now: Instant) {
+        guard let limit = guessedExpiry.map({ $0 + channel.connectAllowance }), now < limit else { return end(.expired) }
+        expiry = channel.loop.schedule(limit, self)
+    }
 
     private func take(_ outcome: LeaseRenewal.Outcome) {
         switch outcome {
         case .renewed(let response, let sentAt):
+            guessedExpiry = nil
             channel.loop.cancel(expiry)
             // An attempt may have waited long for a connection, a login or a leader. The next one then follows at once, and gets a moment.
             expiry = channel.loop.schedule(max(sentAt + .seconds(response.ttl), Clock.now + .seconds(1)), self)

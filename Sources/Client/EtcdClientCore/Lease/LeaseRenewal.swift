@@ -19,6 +19,8 @@ package final class LeaseRenewal: TimerHandler {
     private let request: Bytes
     private let renewalsPerLife: Int64
     private var timeToLive: Interval
+    /// How long the last successful attempt took.
+    private var answerTime: Interval = .zero
     private var report: ((Outcome) -> Void)?
     private var attempts: [Int64: UnaryCall] = [:]
     private var timer: TimerID = .none
@@ -42,10 +44,9 @@ package final class LeaseRenewal: TimerHandler {
         cancelAttempts()
     }
 
-    private func cancelAttempts() {
-        channel.loop.cancel(timer)
-        for attempt in attempts.values { attempt.cancel() }
-        attempts = [:]
+    private func cancelAttempts(sentBefore limit: Instant = .distantFuture) {
+        for sentAt in attempts.keys where sentAt < limit.nanoseconds { attempts.removeValue(forKey: sentAt)?.cancel() }
+        if attempts.isEmpty { channel.loop.cancel(timer) }
     }
 
     private func scheduleRenewal(after last: Instant) { timer = channel.loop.schedule(last + timeToLive.divided(by: renewalsPerLife), self) }
@@ -54,14 +55,16 @@ package final class LeaseRenewal: TimerHandler {
 
     private func attempt() {
         let sentAt: Instant = Clock.now
-        let pause: Interval = min(timeToLive.divided(by: 12), .seconds(1))
+        let allowance: Interval = channel.leastAllowance
+        let pause: Interval = min(min(timeToLive.divided(by: 12), .seconds(1)) + allowance, timeToLive.divided(by: renewalsPerLife))
         timer = channel.loop.schedule(sentAt + pause.jittered, self)
         // An attempt that is not at a member retries by itself, with backoff. Another attempt would only multiply the calls.
         guard attempts.values.allSatisfy(\.isAtMember) else { return }
         // The first attempt waits longer, in case all members are slow.
-        let patience: Interval = attempts.isEmpty ? min(timeToLive, .seconds(60)) : pause.scaled(by: 6)
+        let patience: Interval = attempts.isEmpty ? min(timeToLive, .seconds(60)) : max(pause.scaled(by: 6), answerTime.scaled(by: 2))
         let asked: [GRPCClientConnection] = attempts.values.compactMap(\.connection)
-        let call: UnaryCall = channel.unary(.leaseKeepAlive, request, deadline: sentAt + patience, needsLeader: true, avoiding: asked) { [self] in
+        let call: UnaryCall = channel.unary(.leaseKeepAlive, request, deadline: sentAt + patience + allowance, needsLeader: true, avoiding: asked) {
+            [self] in
             attempts[sentAt.nanoseconds] = nil
             do throws(ClientError) { try take(Etcdserverpb.LeaseKeepAliveResponse(answer: $0), sentAt) } catch { report?(.failed(error)) }
         }
@@ -70,9 +73,12 @@ package final class LeaseRenewal: TimerHandler {
 
     private func take(_ response: Etcdserverpb.LeaseKeepAliveResponse, _ sentAt: Instant) throws(ClientError) {
         guard response.ttl > 0 else { throw ClientError(GRPCError.leaseNotFound) }
-        cancelAttempts()
         timeToLive = .seconds(response.ttl)
-        scheduleRenewal(after: sentAt)
+        answerTime = min(Clock.now - sentAt, .seconds(30))
+        let isNextDue: Bool = Clock.now >= sentAt + timeToLive.divided(by: renewalsPerLife)
+        // If answers take that long, the later attempts are the next renewals, and are on their way already.
+        cancelAttempts(sentBefore: isNextDue ? sentAt : .distantFuture)
+        if attempts.isEmpty { scheduleRenewal(after: sentAt) }
         report?(.renewed(response, sentAt: sentAt))
     }
 }

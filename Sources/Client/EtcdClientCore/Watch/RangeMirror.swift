@@ -43,6 +43,11 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
     private var digest: RangeDigest = RangeDigest()
     /// The revision of the copy when a check last found that it lacks changes.
     private var behindAt: Int64?
+    /// Runs while the watch may still bring those changes.
+    private var lagTimer: SilenceTimer?
+    private var lagPatience: GrowingLimit
+    private var checkPatience = GrowingLimit(.seconds(3))
+    private var loadPatience = GrowingLimit(.seconds(10))
     /// The cluster's revision in the last check that found the copy behind, and when that check began.
     private var awaited: (revision: Int64, since: Instant)?
     private var failures = 0
@@ -63,12 +68,13 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
         self.range = range
         self.confirmEvery = confirmEvery
         self.report = report
+        lagPatience = GrowingLimit(confirmEvery)
         stream = WatchCall(channel)
         timer = channel.loop.schedule(Clock.now, self)
     }
 
     /// The keys are being loaded, and some have come.
-    package var hasPartialLoad: Bool { load?.hasKeys == true }
+    package var hasPartialLoad: Bool { load?.hasBegun == true }
 
     /// Nothing is reported any more.
     package func cancel() {
@@ -79,6 +85,7 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
 
     private func halt() {
         channel.loop.cancel(timer)
+        lagTimer.take()?.cancel()
         load?.cancel()
         load = nil
         call?.cancel()
@@ -117,10 +124,13 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
                 guard RangeDigest(keys) == digest else { return reload() }
                 follow(from: next)
                 catchUp(to: target)
-            case .failure(let error): failed(error)
+            case .failure(let error):
+                if error.code == GRPCCode.deadlineExceeded, channel.hasMember { loadPatience.noteExpiry(now: Clock.now) }
+                failed(error)
             }
         }
         self.load = load
+        load.silenceMax = loadPatience.value(now: began)
         load.start()
     }
 
@@ -246,16 +256,33 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
     }
 
     private func lag(behind present: Int64, _ began: Instant) {
-        guard behindAt != revision else { return reload() }
+        if behindAt != revision {
+            awaitEvents()
+        } else if lagTimer == nil {
+            lagPatience.noteExpiry(now: Clock.now)
+            return reload()
+        }
         behindAt = revision
         if revision >= present { confirmedAt = began } else { awaited = (present, began) }
         wait(confirmEvery)
     }
 
+    /// A large event may take any time to arrive, and a member with a slow disk applies changes later than the others.
+    private func awaitEvents() {
+        lagTimer?.cancel()
+        lagTimer = SilenceTimer(lagPatience.value(now: Clock.now), on: channel.loop) { [self] in
+            let call: GRPCClientCall? = watcher?.call
+            return (call?.progressAt(), call?.allowance ?? .zero)
+        } expire: { [self] in
+            lagTimer = nil
+        }
+    }
+
     /// Only for requests that change nothing.
     private func ask<Response: WireMessage>(_ method: GRPCMethod, _ request: some WireMessage, _ take: @escaping (Response) -> Void) {
         let sentAt: Instant = Clock.now
-        call = channel.unary(method, request.encoded(), deadline: Clock.now + .seconds(3), repeatable: true) { [self] outcome in
+        let limit: Interval = checkPatience.value(now: sentAt)
+        call = channel.unary(method, request.encoded(), deadline: .distantFuture, silenceMax: limit, repeatable: true) { [self] outcome in
             if case .success = outcome {
                 if let connection = watcher?.connection { vouchedAt = max(vouchedAt, min(sentAt, connection.lastReadAt)) }
                 guard watcher?.connection != nil || (call?.connectedAt ?? .distantFuture) <= vouchedAt else { return verify() }
@@ -263,6 +290,7 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
             do throws(ClientError) { take(try Response(answer: outcome)) } catch {
                 // A cluster that was away as a whole may come back restored, with another history for the same revisions.
                 guard channel.hasMember, error.mayHaveRun else { return failed(error) }
+                if error.code == GRPCCode.deadlineExceeded { checkPatience.noteExpiry(now: Clock.now) }
                 hurry = .idle(notBefore: Clock.now)
                 wait(confirmEvery)
                 report?(.failed(error))

@@ -62,6 +62,8 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
 
         /// Nil while no member has the watch.
         var connection: GRPCClientConnection? { id == nil ? nil : stream?.call.connection }
+        /// The call that has the watch or is creating it.
+        var call: GRPCClientCall? { stream?.call }
 
         init(_ request: Etcdserverpb.WatchCreateRequest, _ receiver: any WatchReceiver, from position: WatchPosition) {
             self.request = request

@@ -1,6 +1,6 @@
-import CEtcdSystem
 import EtcdBase
 import EtcdPlatform
+import Glibc
 
 /// What moves on one client connection, and how long its round trips take. This distinguishes a slow link from a silent server.
 ///

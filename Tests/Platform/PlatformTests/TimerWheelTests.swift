@@ -39,6 +39,52 @@ private final class Recorder: TimerHandler {
         #expect(Set(recorder.fired).count == 2000)
     }
 
+    @Test(arguments: UInt64(1)...8)
+    func `over decades, the wheel fires the same timers as a sorted list`(seed: UInt64) throws {
+        var wheel = TimerWheel(origin: origin)
+        var random = RandomSource(seed: seed)
+        let recorder = Recorder()
+        var list: [(deadline: Instant, tag: UInt64, id: TimerID)] = []
+        var now = origin
+        var tag: UInt64 = 0
+        /// Every order of magnitude up to 2^bits ms is equally likely.
+        func distance(bits: UInt64) -> Interval { .milliseconds(1 + Int64(random.next() >> (63 - random.next() % bits))) }
+
+        while now - origin < .seconds(50 * 365 * 86_400) {
+            tag += 1
+            // The longest distances saturate at `distantFuture`.
+            let deadline = now + distance(bits: 46)
+            let position = list.firstIndex { $0.deadline > deadline } ?? list.count
+            list.insert((deadline, tag, wheel.schedule(deadline, recorder, tag: tag)), at: position)
+            if list.count > 40 { wheel.cancel(list.remove(at: Int(random.next() % 40)).id) }
+
+            let wakeUp = wheel.nextDeadline ?? now
+            try #require(now < wakeUp && wakeUp <= list[0].deadline, "the loop would spin or oversleep")
+            now = now + distance(bits: 37)
+            let isPunctual = random.next() % 2 == 0
+            if isPunctual { now = min(now, wakeUp) }
+            drain(&wheel, now)
+
+            let due = Array(list.prefix { $0.deadline <= now })
+            let firedDeadlines: [Instant?] = recorder.fired.map { fired in due.first { $0.tag == fired }?.deadline }
+            try #require(firedDeadlines == due.map { Optional($0.deadline) })
+            list.removeFirst(due.count)
+            recorder.fired.removeAll()
+        }
+    }
+
+    @Test func `a timer that never expires hides no other timer at an age of twelve days`() {
+        var wheel = TimerWheel(origin: origin)
+        let recorder = Recorder()
+        let age = Interval.milliseconds(1 << 30)
+        drain(&wheel, origin + .seconds(1))
+        _ = wheel.schedule(.distantFuture, recorder, tag: 1)
+        _ = wheel.schedule(origin + age, recorder, tag: 2)
+        drain(&wheel, origin + age)
+        #expect(recorder.fired == [2])
+        #expect(wheel.nextDeadline == .distantFuture)
+    }
+
     @Test func `a few distant timers cost no wake-up before they are due`() {
         var wheel = TimerWheel(origin: origin)
         let recorder = Recorder()

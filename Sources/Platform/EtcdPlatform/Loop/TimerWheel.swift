@@ -19,9 +19,9 @@ package struct TimerID: Hashable, Sendable {
 /// Level L has 64 slots of 64^L ticks. A timer sits at the level of the highest bit in which its tick differs from `elapsed`,
 /// and moves to lower levels as time passes.
 struct TimerWheel: ~Copyable {
-    private static let levels = 6
-    private static let farthestTicks: Int64 = 1 << 36 - 1
-    private static let expiredList = 6 * 64
+    /// The levels cover 2^48 ticks. An `Interval` has fewer than 2^44, so the wheel never wraps around.
+    private static var levels: Int { 8 }
+    private static var expiredList: Int { levels * 64 }
     private static let searchedMax = 4
 
     private struct Node {
@@ -40,8 +40,8 @@ struct TimerWheel: ~Copyable {
     private var nodes: [Node] = []
     private var free: Int32 = -1
     /// First node of each slot's list, and of the list of timers about to fire.
-    private var heads = [Int32](repeating: -1, count: 6 * 64 + 1)
-    private var occupied = [UInt64](repeating: 0, count: 6)
+    private var heads = [Int32](repeating: -1, count: TimerWheel.expiredList + 1)
+    private var occupied = [UInt64](repeating: 0, count: TimerWheel.levels)
     private var expiredTail: Int32 = -1
     private(set) var count = 0
 
@@ -60,7 +60,7 @@ struct TimerWheel: ~Copyable {
             index = Int32(nodes.count)
             nodes.append(Node())
         }
-        nodes[Int(index)].tick = min(max(due, elapsed + 1), elapsed + TimerWheel.farthestTicks)
+        nodes[Int(index)].tick = max(due, elapsed + 1)
         nodes[Int(index)].handler = handler
         nodes[Int(index)].tag = tag
         place(index)
@@ -124,16 +124,13 @@ struct TimerWheel: ~Copyable {
         return release(index).map { (handler: $0, tag: tag) }
     }
 
+    /// The earliest occupied slot, and the tick at which it begins. All occupied slots begin after `elapsed`.
     private func nextSlot() -> (slot: Int, tick: Int64)? {
         for level in 0..<TimerWheel.levels where occupied[level] != 0 {
             let shift = Int64(6 * level)
-            let current = (elapsed >> shift) & 63
-            let bits = occupied[level]
-            let rotated = current == 0 ? bits : (bits >> UInt64(current)) | (bits << UInt64(64 - current))
-            let slot = (Int64(rotated.trailingZeroBitCount) + current) & 63
+            let slot = Int64(occupied[level].trailingZeroBitCount)
             let span = Int64(1) << (shift + 6)
-            var tick = (elapsed & ~(span - 1)) + (slot << shift)
-            if tick < elapsed { tick += span }
+            let tick = (elapsed & ~(span - 1)) + (slot << shift)
             return (level * 64 + Int(slot), tick)
         }
         return nil
@@ -143,7 +140,7 @@ struct TimerWheel: ~Copyable {
     private mutating func place(_ index: Int32) {
         let tick = nodes[Int(index)].tick
         guard tick > elapsed else { return pushExpired(index) }
-        let level = min((63 - ((tick ^ elapsed) | 63).leadingZeroBitCount) / 6, TimerWheel.levels - 1)
+        let level = (63 - ((tick ^ elapsed) | 63).leadingZeroBitCount) / 6
         let slot = Int((tick >> Int64(6 * level)) & 63)
         occupied[level] |= 1 << UInt64(slot)
         push(index, list: level * 64 + slot)

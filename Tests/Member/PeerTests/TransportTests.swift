@@ -230,6 +230,15 @@ struct TransportTests {
         #expect(Node.run(a, b) { a.isStreaming(b) })
     }
 
+    @Test func `the metrics of a removed member disappear`() throws {
+        let (a, b) = try #require(try Node.pair())
+        #expect(a.metric("etcd_network_known_peers{Local=\"1\",Remote=\"2\"}") == 1)
+        a.transport.update(PeerList(members: [], removed: [b.id]))
+        #expect(Node.run(a, b) { b.removals.contains(a.id) })
+        let lines = a.metrics.exposition().split(separator: "\n")
+        #expect(lines.filter { $0.hasPrefix("etcd_network_") }.isEmpty)
+    }
+
     @Test func `a removed member is told so`() throws {
         let (a, b) = try #require(try Node.pair())
         a.transport.update(PeerList(members: [], removed: [b.id]))

@@ -2,6 +2,18 @@ import EtcdPlatform
 import Testing
 
 @Suite struct MetricsTests {
+    @Test func `removed metrics leave the exposition, and start from zero if they are registered again`() {
+        let registry = MetricsRegistry()
+        registry.counter("sent", help: "Bytes.", labels: [("To", "ab")]).add()
+        let before = registry.exposition()
+        let counter = registry.counter("sent", help: "Bytes.", labels: [("To", "a")])
+        registry.histogram("time", help: "Time.", bounds: [1], labels: [("To", "a")]).observe(1)
+        registry.removeAll(labeled: [("To", "a")])
+        counter.add()
+        #expect(registry.exposition() == before)
+        #expect(registry.counter("sent", help: "Bytes.", labels: [("To", "a")]).value == 0)
+    }
+
     @Test func `the exposition is Prometheus' text format, in order`() {
         let registry = MetricsRegistry()
         registry.counter("b_total", help: "Calls.", labels: [("method", "Put"), ("code", "a\"b\\c\nd")]).add(3)

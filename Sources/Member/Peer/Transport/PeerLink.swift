@@ -45,7 +45,7 @@ final class PeerLink {
         self.isConfirmed = isConfirmed
         self.id = id
         self.urls = urls
-        // What is registered stays, and strangers can invent any number of members.
+        // Strangers can invent any number of members, and each would become a time series.
         let registry = isConfirmed ? transport.metricsRegistry : MetricsRegistry()
         metrics = PeerMetrics(registry, local: transport.identity.memberID, remote: id)
         messages = StreamWriter(self, .message)
@@ -64,12 +64,8 @@ final class PeerLink {
         appends.detach(reason: "this member has closed it")
         pipeline.stop()
         snapshotSender?.stop()
-        metrics.known.set(0)
-        if activeSince != nil {
-            activeSince = nil
-            metrics.active.add(-1)
-            metrics.disconnected.add()
-        }
+        activeSince = nil
+        metrics.unregister()
     }
 
     // MARK: URLs

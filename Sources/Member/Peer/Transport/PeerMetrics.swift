@@ -24,7 +24,6 @@ final class PeerMetrics {
     let receivedFailures: Counter
     let roundTrip: Histogram
     let active: Gauge
-    let known: Gauge
     let disconnected: Counter
     let snapshotsSent: Counter
     let snapshotSendFailures: Counter
@@ -34,11 +33,15 @@ final class PeerMetrics {
     let snapshotReceiveFailures: Counter
     let snapshotsComing: Gauge
     let snapshotReceiveSeconds: Histogram
+    private let registry: MetricsRegistry
+    private let labelSets: [MetricsRegistry.Labels]
 
     init(_ registry: MetricsRegistry, local: MemberID, remote: MemberID) {
         let to = [(name: "To", value: remote.hex)]
         let from = [(name: "From", value: remote.hex)]
         let pair = [(name: "Local", value: local.hex), (name: "Remote", value: remote.hex)]
+        self.registry = registry
+        labelSets = [to, from, pair]
         let seconds = Histogram.exponential(start: 0.1, factor: 2, count: 10)
         let prefix = "etcd_network_"
         sentBytes = registry.counter(prefix + "peer_sent_bytes_total", help: "Bytes sent to the other member.", labels: to)
@@ -72,7 +75,11 @@ final class PeerMetrics {
         snapshotReceiveSeconds = registry.histogram(
             prefix + "snapshot_receive_total_duration_seconds", help: "Time to receive a database from the other member.",
             bounds: seconds, labels: from)
-        known = registry.gauge(prefix + "known_peers", help: "Always 1. The label identifies another member of the cluster.", labels: pair)
-        known.set(1)
+        registry.gauge(prefix + "known_peers", help: "Always 1. The label identifies another member of the cluster.", labels: pair).set(1)
+    }
+
+    /// Removes all metrics of the peer from the registry.
+    func unregister() {
+        for labels in labelSets { registry.removeAll(labeled: labels) }
     }
 }

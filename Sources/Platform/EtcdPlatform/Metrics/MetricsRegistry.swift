@@ -60,6 +60,14 @@ package final class MetricsRegistry: Sendable {
         _ = find(name, help, kind, []) { .collected(collect) }
     }
 
+    /// Removes the metrics of every name that have exactly these labels. Their holders can still update them, without effect.
+    package func removeAll(labeled labels: Labels) {
+        let key: String = MetricsRegistry.text(labels)
+        families.withLock { families in
+            for name in Array(families.keys) { families[name]?.metrics[key] = nil }
+        }
+    }
+
     private func find(_ name: String, _ help: String, _ kind: Kind, _ labels: Labels, _ make: () -> Metric) -> Metric {
         let key = MetricsRegistry.text(labels)
         return families.withLock { families in

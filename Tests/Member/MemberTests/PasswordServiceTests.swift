@@ -27,6 +27,11 @@ import Testing
 
     private struct Unexpected: Error {}
 
+    @Test func `passwords use half of the processors, and at most sixteen threads`() {
+        let threads: [Int] = [1, 2, 8, 32, 256].map { PasswordService.threads(processors: $0) }
+        #expect(threads == [1, 1, 4, 16, 16])
+    }
+
     @Test func `a password matches its own hash alone, and each login gets other letters`() throws {
         let service = service()
         guard case .hashed(let hash) = try result(service, .hash(password: Array("secret".utf8))) else { throw Unexpected() }

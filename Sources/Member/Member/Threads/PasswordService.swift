@@ -10,8 +10,7 @@ import Synchronization
 /// A password that was found to be right is remembered, and accepted at once when its user logs in again. So a service that connects
 /// often costs microseconds, also while another client tries wrong passwords.
 final class PasswordService: Sendable {
-    /// Wrong passwords leave half of the processors to other requests.
-    private let worker = ClientWorker(threads: max(1, Processors.count / 2), queueMax: PasswordService.queueMax)
+    private let worker = ClientWorker(threads: PasswordService.threads(processors: Processors.count), queueMax: PasswordService.queueMax)
     /// Signing takes less than a millisecond, and must not wait behind passwords.
     private let signer = ClientWorker(queueMax: 10_000)
     /// Comparisons that wait, by the stored hash, which no two users share, in the order of their arrival. Equal ones are computed once. Each user has one
@@ -44,6 +43,9 @@ final class PasswordService: Sendable {
         self.signedTokens = signedTokens
         self.replica = replica
     }
+
+    /// Wrong passwords leave half of the processors to other requests. Sixteen threads empty a full queue in four seconds, before its logins time out.
+    static func threads(processors: Int) -> Int { min(max(1, processors / 2), 16) }
 
     /// Called on the replica's thread. The answer goes to its inbox.
     func start(_ work: PasswordWork) {

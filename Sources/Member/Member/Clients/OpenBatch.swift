@@ -12,7 +12,7 @@ struct RemoteClient {
 /// The requests that a client loop gathers in one turn.
 struct OpenBatch: ~Copyable {
     /// The requests' protobuf bytes, and the texts of `callers`.
-    var bytes = ByteBuffer(capacity: 1 << 16)
+    var bytes = ByteBuffer(capacity: OpenBatch.idleBytesMax)
     var requests: [Request] = []
     var signals: [FlowSignal] = []
     var callers: [Caller] = []
@@ -22,11 +22,17 @@ struct OpenBatch: ~Copyable {
     var lastClient: UInt64 = 0
     var lastToken = ByteRange()
     var lastCaller: UInt16 = 0
+    /// The size of the previous batch. The next batch is usually about as large.
+    private var expectedBytes: Int = 0
+
+    /// A larger buffer is allocated only when a request arrives. Otherwise each idle loop would hold as much memory as its last batch.
+    private static var idleBytesMax: Int { 8 << 10 }
 
     var isEmpty: Bool { requests.isEmpty && signals.isEmpty }
 
     @inline(__always)
     mutating func add(_ ticket: UInt64, _ method: RequestMethod, _ message: RawSpan, caller: UInt16) {
+        if bytes.capacity < expectedBytes { bytes.reserve(expectedBytes - bytes.count) }
         let range = ByteRange(offset: bytes.count, count: message.byteCount)
         bytes.append(message)
         requests.append(Request(ticket: ticket, method: method, caller: caller, range: range))
@@ -57,13 +63,13 @@ struct OpenBatch: ~Copyable {
 
     /// Returns what was gathered, and begins the next batch.
     mutating func take(loop: UInt8, deliveredBytes: Int, queuedBytes: Int) -> RequestBatch {
-        // The next batch is about as large. The allocator is quickest with blocks below a kilobyte, and a lone request needs no more.
-        let capacity = max(bytes.count, 512)
+        // The allocator is quickest with blocks below a kilobyte, and a lone request needs no more.
+        expectedBytes = max(bytes.count, 512)
         let signals = exchange(&self.signals, with: [])
         let taken = RequestBatch(
             loop: loop, block: bytes.freeze(), requests: requests, signals: signals, callers: callers, deliveredBytes: deliveredBytes,
             queuedBytes: queuedBytes)
-        bytes.reserve(capacity)
+        bytes.reserve(min(expectedBytes, Self.idleBytesMax))
         requests.removeAll(keepingCapacity: true)
         callers.removeAll(keepingCapacity: true)
         number += 1

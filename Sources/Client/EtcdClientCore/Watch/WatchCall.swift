@@ -342,6 +342,8 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
     }
 
     private func canceled(_ watcher: Watcher, _ response: Etcdserverpb.WatchResponse, on stream: Stream) {
+        // A member keeps a compacted watch until the client cancels it.
+        if response.compactRevision > 0, let id = watcher.id { stream.send(.cancelRequest(.with { $0.watchID = id })) }
         // Authentication was enabled, or the login has ended. With another one the watch goes on where it was.
         guard !canMend(response.cancelReason, for: watcher) else {
             retire(stream, leave: [watcher])

@@ -29,7 +29,7 @@ extension SharedWatches {
         stir(link)
     }
 
-    /// Ends the upstream watch. `isKnown`: the member has not ended it by itself.
+    /// Ends the upstream watch. `isKnown`: the member still has it.
     private mutating func stop(_ feed: WatchFeed, isKnown: Bool = true) {
         let link = feed.group.link
         guard link.feeds.removeValue(forKey: feed.id) != nil else { return }
@@ -180,8 +180,8 @@ extension SharedWatches {
         let next = saturatingSum(feed.position, 1)
         // Only a cluster that was restored rejects a start beyond what it has compacted.
         let endsAll = response.compactRevision == 0 || !response.cancelReason.isEmpty || next > response.compactRevision
-        // Lagging watchers find another feed when it is their turn.
-        closeFeed(feed, isKnown: false)
+        // Lagging watchers find another feed when it is their turn. A member keeps a compacted watch until it is cancelled.
+        closeFeed(feed, isKnown: feed.isCreated && response.compactRevision > 0)
         for watcher in watchers {
             watcher.next = max(watcher.next, next)
             leaveFeed(watcher)

@@ -88,7 +88,7 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
     }
 
     /// The same, but not on one of these connections if there is another.
-    func start(_ call: GRPCClientCall, avoiding others: [GRPCClientConnection]) {
+    package func start(_ call: GRPCClientCall, avoiding others: [GRPCClientConnection]) {
         // A member that has not been heard lately is better than one that is known to leave the request unanswered.
         guard let link = rotate(except: others) ?? member(besides: others), link.start(call) else { return start(call) }
         silence?.start()

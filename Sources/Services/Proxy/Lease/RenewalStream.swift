@@ -22,8 +22,8 @@ final class RenewalStream: GRPCClientCallHandler, TimerHandler {
     private var watch = TimerID.none
     private static let (reopenTag, watchTag): (UInt64, UInt64) = (0, 1)
 
-    /// A member that has not answered for so long is replaced.
-    private static let answerTimeMax = Interval.seconds(2)
+    /// A member that has not answered for so long is replaced. The delay of its link does not count.
+    private var answerTimeMax = GrowingLimit(.seconds(2))
     /// A member gives up after about as long, when there is no leader.
     private static let requestTimeMax = Interval.seconds(10)
     /// Of one client without an answer.
@@ -139,10 +139,12 @@ final class RenewalStream: GRPCClientCallHandler, TimerHandler {
             return
         }
         watch = .none
-        for stream in renewals.waiting(sinceBefore: now - Self.requestTimeMax) {
+        let delay: Interval = call?.linkDelay ?? .zero
+        for stream in renewals.waiting(sinceBefore: now - Self.requestTimeMax - delay) {
             end(StreamHandle(rawValue: stream), GRPCStatus(code: GRPCCode.unavailable, message: GRPCError.timeout.text))
         }
-        if call?.connection != nil, renewals.isOverdue(sentBefore: now - Self.answerTimeMax) {
+        if call?.connection != nil, renewals.isOverdue(sentBefore: now - answerTimeMax.value(now: now) - delay) {
+            answerTimeMax.noteExpiry(now: now)
             call?.cancel()
             open()
         }

@@ -8,8 +8,8 @@ import EtcdWire
 ///
 /// Asks each member twice a second for its status, and has the channel leave out those that do not answer, have no leader, are learners or
 /// have a stalled disk.
-/// They get calls again with their next good answer. Follows DNS records and the cluster's own list of members. Which
-/// member gets the next call is for `Channel`. Loop's thread.
+/// A member whose answer is only delayed by its link keeps its calls. The others get calls again with their next good answer.
+/// Follows DNS records and the cluster's own list of members. Which member gets the next call is for `Channel`. Loop's thread.
 final class MemberDirectory: TimerHandler {
     enum State: String {
         /// Not asked yet.
@@ -51,6 +51,10 @@ final class MemberDirectory: TimerHandler {
     var onChange: (([Endpoint]) -> Void)?
     /// Is called when `members` has changed in any way.
     var onState: (() -> Void)?
+    /// Members whose answers take longer than a pulse. They keep their work, and get new work only if no other member can take it.
+    private(set) var slowMembers: Set<Endpoint> = []
+    /// The time that slow links add to a request on a new connection.
+    var connectAllowance: Interval { channel.connectAllowance }
     /// Grows when a member may have been started anew, or begins to get calls.
     private(set) var generation: Int = 0
 
@@ -74,8 +78,9 @@ final class MemberDirectory: TimerHandler {
     private let logger: Logger
     private let usable: Gauge
     private let known: Gauge
-    /// Members that have not answered the last question yet.
-    private var asked: Set<Endpoint> = []
+    /// Members that have not answered the last question yet, and when it was sent.
+    private var asked: [Endpoint: Instant] = [:]
+    private var reads: [Endpoint: ConfirmingRead] = [:]
     private var sides: MemberSides = MemberSides()
     /// For how many pulses in a row the other members have contradicted each endpoint.
     private var contradictions: [Endpoint: Int] = [:]
@@ -92,8 +97,10 @@ final class MemberDirectory: TimerHandler {
     /// The member that gets the plain requests.
     private var preferred: Endpoint?
 
-    /// Between two questions to a member, and at most until its answer: whatever happens to it is noticed within twice this time.
-    private static let pulse = Interval.milliseconds(450)
+    /// Between two questions to a member, and its longest silence after one. On a fast network, any fault is noticed within twice this time.
+    static let pulse = Interval.milliseconds(450)
+    /// How long a late answer, or a list of members, is waited for.
+    private static let patience: Interval = .seconds(5)
     private static let pulsesBeforeWarning: Int = 4
 
     init(_ channel: Channel, _ source: MemberSource, _ own: OwnAddresses, metrics: ProxyMetrics, logger: Logger) {
@@ -115,7 +122,7 @@ final class MemberDirectory: TimerHandler {
         channel.onReady = { [weak self] endpoint in
             self?.generation += 1
             self?.sides.noteConnection(to: endpoint)
-            if self?.asked.insert(endpoint).inserted == true { self?.ask(endpoint, Clock.now) }
+            self?.ask(endpoint, Clock.now)
         }
         timerFired(0, now: Clock.now)
         guard readsRecords, let records = source.records else { return }
@@ -126,7 +133,7 @@ final class MemberDirectory: TimerHandler {
 
     func timerFired(_ tag: UInt64, now: Instant) {
         _ = channel.loop.schedule(now + Self.pulse, self)
-        for member in members where asked.insert(member.endpoint).inserted { ask(member.endpoint, now) }
+        for member in members { ask(member.endpoint, now) }
         if !isRefreshing, refreshAt <= now { refresh(now) }
         addKnownOnes(now)
         warnOfStrangers()
@@ -153,7 +160,8 @@ final class MemberDirectory: TimerHandler {
         guard !members.isEmpty else { return [] }
         let first = members.firstIndex { $0.endpoint == preferred } ?? Int(Entropy.number() % UInt64(members.count))
         let rotated = (members[first...] + members[..<first]).filter { !isBarred($0.endpoint, $0.state) }
-        let able: [Endpoint] = rotated.filter(\.state.takesCalls).map(\.endpoint)
+        let serving: [Endpoint] = rotated.filter(\.state.takesCalls).map(\.endpoint)
+        let able: [Endpoint] = serving.filter { !slowMembers.contains($0) } + serving.filter(slowMembers.contains)
         let unable: [Endpoint] = rotated.filter { !$0.state.takesCalls }.map(\.endpoint)
         let ordered: [Endpoint] = able.filter { !reserves.contains($0) } + able.filter(reserves.contains) + unable
         preferred = ordered.first
@@ -166,20 +174,54 @@ final class MemberDirectory: TimerHandler {
     }
 
     /// No member has taken calls for so long that waiting for one is no use.
-    func isHopeless(_ now: Instant) -> Bool { emptySince.map { $0 + CallQueueBound().patience <= now } ?? false }
+    func isHopeless(_ now: Instant) -> Bool { emptySince.map { $0 + CallQueueBound().patience + connectAllowance <= now } ?? false }
 
     // MARK: How the members are
 
     private func ask(_ endpoint: Endpoint, _ now: Instant) {
-        let question = StatusQuestion { [weak self] in self?.take($0, of: endpoint) }
+        if let askedAt = asked[endpoint] {
+            if now - askedAt >= Self.pulse { markSlow(endpoint, true) }
+            return
+        }
+        asked[endpoint] = now
+        let question = StatusQuestion { [weak self] in self?.conclude(with: $0, of: endpoint, askedAt: now) }
         // With authentication on, etcd gives its status only to users. That it has no leader it says to all who want one.
-        let call = GRPCClientCall(GRPCMethod.status.path, metadata: ["hasleader": "true"], deadline: now + Self.pulse, question)
+        let call = GRPCClientCall(GRPCMethod.status.path, metadata: ["hasleader": "true"], question)
+        call.isProbe = true
         call.send(TrackedCall.statusRequest)
         call.closeSend()
-        guard !channel.start(call, at: endpoint) else { return }
+        if channel.start(call, at: endpoint) {
+            return awaitAnswer(to: call, within: Self.pulse) { [weak self] in self?.take(StatusQuestion.Answer(state: .away), of: endpoint) }
+        }
+        asked[endpoint] = nil
         // The proxy has just started, or the member is new.
         let isNew = members.contains { $0.endpoint == endpoint && $0.state == .unknown }
         take(StatusQuestion.Answer(state: isNew && channel.isConnecting(to: endpoint) ? .unknown : .away), of: endpoint)
+    }
+
+    /// The call stays open after `onSilence`, because a late answer shows how slow the member is.
+    private func awaitAnswer(to call: GRPCClientCall, within limit: Interval, onSilence: @escaping () -> Void) {
+        call.limitSilence(to: limit, on: channel.loop) { [loop = channel.loop] in
+            call.limitSilence(to: Self.patience, on: loop)
+            onSilence()
+        }
+    }
+
+    private func conclude(with answer: StatusQuestion.Answer, of endpoint: Endpoint, askedAt: Instant) {
+        asked[endpoint] = nil
+        let isLate: Bool = Clock.now - askedAt >= Self.pulse
+        let hasReturned: Bool = answer.state != .away && members.contains { $0.endpoint == endpoint && $0.state == .away }
+        markSlow(endpoint, isLate)
+        take(answer, of: endpoint)
+        // The next answer shows whether the member is slow, or was frozen.
+        if isLate, hasReturned { ask(endpoint, Clock.now) }
+    }
+
+    private func markSlow(_ endpoint: Endpoint, _ isSlow: Bool) {
+        guard slowMembers.contains(endpoint) != isSlow, members.contains(where: { $0.endpoint == endpoint }) else { return }
+        slowMembers.formSymmetricDifference([endpoint])
+        channel.markSlow(endpoint, isSlow)
+        onState?()
     }
 
     private func take(_ answer: StatusQuestion.Answer, of endpoint: Endpoint) {
@@ -189,25 +231,35 @@ final class MemberDirectory: TimerHandler {
         if let index = answer.callIndex { sides.note(index: index, of: endpoint, leads: answer.state == .leads, among: members.map(\.endpoint)) }
         if isThere { sides.note(answer.side, of: endpoint) } else { sides.forget(endpoint) }
         for stranger in sides.strangers { set(.stranger, of: stranger) }
-        guard answer.state.takesCalls, answer.state != .unknown, !answer.isOurs else { return answered(endpoint, answer.state) }
-        confirm(answer.state, of: endpoint)
+        if isThere, answer.state.takesCalls, !answer.isOurs { return confirm(answer.state, of: endpoint) }
+        reads.removeValue(forKey: endpoint)?.call?.cancel()
+        answered(endpoint, answer.state)
     }
 
     /// The official etcd names a leader that it hears and cannot reach, and may hide from strangers that it is a learner. A read shows both.
     private func confirm(_ state: State, of endpoint: Endpoint) {
-        let question: ReadQuestion = ReadQuestion { [weak self] fault in self?.answered(endpoint, fault ?? state) }
-        let call: GRPCClientCall = GRPCClientCall(
-            GRPCMethod.memberList.path, metadata: ["hasleader": "true"], deadline: Clock.now + Self.pulse + Self.pulse, question)
+        reads[endpoint]?.state = state
+        guard reads[endpoint]?.call == nil else { return }
+        // With a slow disk or distant peers, this read takes about as long as the last one.
+        let limit: Interval = max(Self.pulse, reads[endpoint]?.duration ?? .zero).scaled(by: 2)
+        let sentAt: Instant = Clock.now
+        let question = ReadQuestion { [weak self] fault in
+            guard let self, let state = reads[endpoint]?.state else { return }
+            reads[endpoint] = ConfirmingRead(state: state, duration: fault == nil ? min(Clock.now - sentAt, Self.patience) : .zero)
+            answered(endpoint, fault ?? state)
+        }
+        let call = GRPCClientCall(GRPCMethod.memberList.path, metadata: ["hasleader": "true"], question)
         call.send(Self.listRequest)
         call.closeSend()
-        if !channel.start(call, at: endpoint) { answered(endpoint, .away) }
+        reads[endpoint] = ConfirmingRead(state: state, call: call)
+        guard channel.start(call, at: endpoint) else { return take(StatusQuestion.Answer(state: .away), of: endpoint) }
+        awaitAnswer(to: call, within: limit) { [weak self] in self?.answered(endpoint, .leaderless) }
     }
 
     /// Linearizable: a member that is behind would list those that are gone.
     private static var listRequest: Bytes { Etcdserverpb.MemberListRequest.with { $0.linearizable = true }.encoded() }
 
     private func answered(_ endpoint: Endpoint, _ state: State) {
-        asked.remove(endpoint)
         set(sides.strangers.contains(endpoint) ? .stranger : state, of: endpoint)
     }
 
@@ -256,7 +308,7 @@ final class MemberDirectory: TimerHandler {
         refreshAt = now + (members.isEmpty ? min(source.refreshInterval, .seconds(1)) : source.refreshInterval)
         isRefreshing = true
         if let peers { return ask(peers) }
-        channel.unary(.memberList, Self.listRequest, deadline: now + .seconds(5)) { [weak self] outcome in
+        channel.unary(.memberList, Self.listRequest, deadline: .distantFuture, silenceMax: Self.patience) { [weak self] outcome in
             self?.isRefreshing = false
             self?.use(outcome)
         }
@@ -265,7 +317,7 @@ final class MemberDirectory: TimerHandler {
     /// A member tells others where all of them are.
     private func ask(_ peers: PooledHTTPClient) {
         var request = HTTP1ClientRequest("GET", "/members")
-        request.deadline = .seconds(5)
+        request.deadline = Self.patience + connectAllowance
         peers.send(request, to: peerURLs) { [weak self] outcome in
             guard let self else { return }
             isRefreshing = false
@@ -303,7 +355,7 @@ final class MemberDirectory: TimerHandler {
         let fit: [Endpoint] = (members.filter { $0.state == .leads } + members.filter { $0.state.isFit && $0.state != .leads }).map(\.endpoint)
         guard !fit.isEmpty else { return refreshAt = min(refreshAt, Clock.now + Self.pulse) }
         var request: HTTP1ClientRequest = HTTP1ClientRequest("GET", "/v2/members")
-        request.deadline = .seconds(5)
+        request.deadline = Self.patience + connectAllowance
         isRefreshing = true
         client.send(request, to: fit.compactMap { $0.url(isTLSDefault: isTLSDefault) }) { [weak self] outcome in
             guard let self else { return }
@@ -386,7 +438,11 @@ final class MemberDirectory: TimerHandler {
     }
 
     private func replace(_ endpoints: [Endpoint]) {
-        for member in members where !endpoints.contains(member.endpoint) { sides.forget(member.endpoint) }
+        for member in members where !endpoints.contains(member.endpoint) {
+            sides.forget(member.endpoint)
+            slowMembers.remove(member.endpoint)
+            reads.removeValue(forKey: member.endpoint)?.call?.cancel()
+        }
         members = endpoints.map { endpoint in members.first { $0.endpoint == endpoint } ?? (endpoint, .unknown) }
         channel.setEndpoints(endpoints)
         onChange?(endpoints)

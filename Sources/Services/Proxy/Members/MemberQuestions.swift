@@ -44,6 +44,16 @@ final class StatusQuestion: GRPCClientCallHandler {
     }
 }
 
+/// The latest `ReadQuestion` to one member.
+struct ConfirmingRead {
+    /// The state that the member has reported last, which applies if the read succeeds.
+    var state: MemberDirectory.State
+    /// Nil once the read has ended.
+    var call: GRPCClientCall?
+    /// How long the read took, if it succeeded.
+    var duration: Interval = .zero
+}
+
 /// A linearizable read at one member.
 final class ReadQuestion: GRPCClientCallHandler {
     /// With the member's state if the read shows that it is unfit.

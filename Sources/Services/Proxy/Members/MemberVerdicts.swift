@@ -67,21 +67,22 @@ final class MemberVerdicts {
         waiting[question] = []
         guard !urls.isEmpty else { return conclude(question, [], isComplete: false) }
         for url in urls {
-            client.send(Self.request(question), to: [url], bodyBytesMax: 64 << 10, isRepeatable: true) { [self] outcome in
+            client.send(request(question), to: [url], bodyBytesMax: 64 << 10, isRepeatable: true) { [self] outcome in
                 verdicts.append((try? outcome.get()).map { Self.verdict($0, question, source) } ?? .unknown)
                 if verdicts.count == urls.count { conclude(question, verdicts, isComplete: generation == reverse.directory.generation) }
             }
         }
     }
 
-    private static func request(_ question: Question) -> HTTP1ClientRequest {
+    private func request(_ question: Question) -> HTTP1ClientRequest {
         var request: HTTP1ClientRequest = HTTP1ClientRequest("OPTIONS", "/version")
         request.host = question.host.isEmpty ? nil : question.host
         if let origin = question.origin { request.headers.append(("Origin", origin)) }
         if let site = question.site { request.headers.append(("Sec-Fetch-Site", site)) }
         if question.isOfBrowser { request.headers.append(("User-Agent", "Mozilla/5.0 etcd-proxy")) }
         if !question.isSecure { request.headers.append((Gateway.withoutTLSHeader, "1")) }
-        (request.lookupTimeout, request.deadline) = (patience, patience)
+        request.lookupTimeout = Self.patience
+        request.deadline = Self.patience + reverse.directory.connectAllowance
         return request
     }
 

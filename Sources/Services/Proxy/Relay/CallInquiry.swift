@@ -28,7 +28,7 @@ final class CallInquiry: GRPCClientCallHandler, TimerHandler {
         self.tracked = tracked
         self.deadline = deadline
         self.done = done
-        waitsUntil = channel.loop.now + .milliseconds(300)
+        waitsUntil = channel.loop.now + .milliseconds(300) + channel.connectAllowance
         asked = [connection]
     }
 

@@ -21,6 +21,7 @@ final class CertificateUsers: GRPCClientCallHandler {
     /// Of the users and roles. Members of this suite also accept a greater one than theirs, which serves until the answer comes.
     private(set) var revision: UInt64 = 1 << 53
     private var question: GRPCClientCall?
+    private var patience = GrowingLimit(.seconds(5))
 
     init(_ settings: SignedTokenSettings, _ channel: Channel, _ logger: Logger) throws(StartError) {
         tokens = try SignedTokens(settings, logger: logger)
@@ -50,10 +51,11 @@ final class CertificateUsers: GRPCClientCallHandler {
 
     func learnRevision() {
         guard question == nil, let token = token(of: Self.administrator).text else { return }
-        let call = GRPCClientCall(GRPCMethod.authStatus.path, metadata: ["token": token], deadline: Clock.now + .seconds(5), self)
+        let call = GRPCClientCall(GRPCMethod.authStatus.path, metadata: ["token": token], self)
         question = call
         call.send(Etcdserverpb.AuthStatusRequest().encoded())
         call.closeSend()
+        call.limitSilence(to: patience.value(now: Clock.now), on: channel.loop)
         channel.start(call)
     }
 
@@ -63,6 +65,7 @@ final class CertificateUsers: GRPCClientCallHandler {
 
     func ended(_ status: GRPCStatus, on call: GRPCClientCall) {
         question = nil
+        if status.code == GRPCCode.deadlineExceeded { patience.noteExpiry(now: Clock.now) }
         guard !status.isOK, let leftOut = failures.admit(now: Clock.now) else { return }
         logger.warn(
             "failed to fetch the revision of users and roles; clients that authenticate by certificate may be rejected",

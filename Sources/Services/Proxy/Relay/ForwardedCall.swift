@@ -33,6 +33,8 @@ final class ForwardedCall: GRPCClientCallHandler, TimerHandler {
     private var inquiry: CallInquiry?
     /// Each fence can cost a tracked call one attempt at each member.
     private var attemptsLeft = 50
+    /// The request was sent again although its member's connection was intact.
+    private var hasMoved: Bool = false
     private var answer: Bytes?
     /// How the answer that comes in parts reaches its client; nil before the first part.
     private var passage: Passage?
@@ -52,6 +54,8 @@ final class ForwardedCall: GRPCClientCallHandler, TimerHandler {
 
     /// Longer answers come in parts.
     private static let wholeBytesMax = 1 << 20
+    /// A write of this size can itself silence a member, while it waits in a relay that hides its progress. It moves only once for that reason.
+    private static let uploadBytesMin: Int = 64 << 10
     /// How long a call is tried again after its first failure.
     static let patience = Interval.seconds(5)
 
@@ -84,7 +88,8 @@ final class ForwardedCall: GRPCClientCallHandler, TimerHandler {
         guard inquiry == nil, !isPartlyAnswered, let call, let connection = call.connection, relay.channel.isLeftOut(connection) else { return }
         let request = request
         if method.isRead(request.span) { return call.end(status) }
-        if let tracked { inquire(about: tracked, on: connection, otherwise: nil) }
+        let mayMove: Bool = !hasMoved || request.count < Self.uploadBytesMin
+        if let tracked, mayMove { inquire(about: tracked, on: connection, otherwise: nil) }
     }
 
     /// Nobody waits for the answer any more.
@@ -176,7 +181,7 @@ final class ForwardedCall: GRPCClientCallHandler, TimerHandler {
             return inquire(about: tracked, on: connection, otherwise: status)
         }
         let now = relay.channel.loop.now
-        let limit = retriesUntil ?? now + Self.patience
+        let limit = retriesUntil ?? now + Self.patience + relay.channel.connectAllowance
         retriesUntil = limit
         guard now < min(limit, deadline) else { return relay.failed(self, status) }
         // The next attempt goes to another member if there is one, and that may need a moment.
@@ -211,6 +216,7 @@ final class ForwardedCall: GRPCClientCallHandler, TimerHandler {
                 if let failure { relay.failed(self, failure) }
                 return
             }
+            hasMoved = hasMoved || call != nil
             call.take()?.cancel()
             answer = nil
             relay.metrics.recoveredCalls.add()

@@ -90,7 +90,7 @@ final class ForwardedStream: GRPCClientCallHandler, TimerHandler {
     func ended(_ status: GRPCStatus, on call: GRPCClientCall) {
         self.call = nil
         let now = relay.channel.loop.now
-        let limit = retriesUntil ?? now + ForwardedCall.patience
+        let limit = retriesUntil ?? now + ForwardedCall.patience + relay.channel.connectAllowance
         retriesUntil = limit
         let isPassing = status.code == GRPCCode.unavailable || relay.channel.isRefusedByLearner(status, call.connection)
         guard !hasAnswered, call.connection != nil, isPassing, now < min(limit, deadline) else { return relay.finish(stream, status) }

@@ -19,6 +19,7 @@ final class ProxyRegistration: TimerHandler, WatchReceiver {
     /// Of the present attempt to register; 0 between two.
     private var lease: Int64 = 0
     private var isOver = false
+    private var patience = GrowingLimit(.seconds(5))
     private let watches: WatchCall
     private var records: [[UInt8]: ProxyRecord] = [:]
     private static let (registerTag, listTag): (UInt64, UInt64) = (0, 1)
@@ -44,14 +45,14 @@ final class ProxyRegistration: TimerHandler, WatchReceiver {
     }
 
     /// Ends the registration, so that clients look for another proxy while this one still serves. Calls `done` when the members have answered,
-    /// or after a second.
+    /// or after a second and the allowance for a slow link.
     func withdraw(_ done: @escaping () -> Void) {
         let ending = lease
         lease = 0
         stop()
         guard ending != 0 else { return done() }
         let request = Etcdserverpb.LeaseRevokeRequest.with { $0.id = ending }
-        channel.unary(.leaseRevoke, request.encoded(), deadline: Clock.now + .seconds(1)) { [logger] outcome in
+        channel.unary(.leaseRevoke, request.encoded(), deadline: Clock.now + .seconds(1) + channel.allowance) { [logger] outcome in
             if case .failure(let status) = outcome {
                 logger.warn("this proxy stays registered until its lease expires", ["error": .string(status.message)])
             }
@@ -74,11 +75,18 @@ final class ProxyRegistration: TimerHandler, WatchReceiver {
         _ = channel.loop.schedule(channel.loop.now + Interval.seconds(1).jittered, self, tag: tag)
     }
 
+    private func send(_ method: GRPCMethod, _ request: Bytes, _ done: @escaping (Result<Bytes, GRPCStatus>) -> Void) {
+        channel.unary(method, request, deadline: .distantFuture, silenceMax: patience.value(now: Clock.now)) { [self] outcome in
+            if case .failure(let status) = outcome, status.code == GRPCCode.deadlineExceeded { patience.noteExpiry(now: Clock.now) }
+            done(outcome)
+        }
+    }
+
     // MARK: This proxy
 
     private func register() {
         let request = Etcdserverpb.LeaseGrantRequest.with { $0.ttl = seconds }
-        channel.unary(.leaseGrant, request.encoded(), deadline: Clock.now + .seconds(5)) { [self] outcome in
+        send(.leaseGrant, request.encoded()) { [self] outcome in
             guard !isOver else { return }
             switch outcome {
             case .failure(let status): again(Self.registerTag, "this proxy is not registered", status.message)
@@ -100,7 +108,7 @@ final class ProxyRegistration: TimerHandler, WatchReceiver {
             $0.value = record.text.array
             $0.lease = lease
         }
-        channel.unary(.put, request.encoded(), deadline: Clock.now + .seconds(5)) { [self] outcome in
+        send(.put, request.encoded()) { [self] outcome in
             switch outcome {
             case .success: logger.info("registered this proxy", ["addr": .string(record.address), "lease-ttl": .int(seconds)])
             case .failure(let status): abandon(lease, status.message)
@@ -124,7 +132,7 @@ final class ProxyRegistration: TimerHandler, WatchReceiver {
             $0.key = prefix
             $0.rangeEnd = end
         }
-        channel.unary(.range, request.encoded(), deadline: Clock.now + .seconds(5)) { [self] outcome in
+        send(.range, request.encoded()) { [self] outcome in
             guard !isOver else { return }
             switch outcome {
             case .failure(let status): again(Self.listTag, "the registered proxies could not be read", status.message)

@@ -30,8 +30,10 @@ struct SharedWatchLimits: Sendable {
     var leaderPatience = Interval.seconds(3)
     /// Without any answer for so long, the streams of clients end whose create requests wait.
     var answerPatience = Interval.seconds(5)
-    /// For one question, so that a member that hangs does not use up that time.
+    /// When a question has made no progress for this time, another member is asked.
     var questionTimeout = Interval.seconds(2)
+    /// How many members may have the same question. Each gets twice the time of the one before.
+    var questionCopiesMax: Int = 3
     /// A member that has not answered a progress request for so long will not: one of its watches lacked events.
     var progressPatience = Interval.seconds(5)
     /// How often the feeds learn how far they are. After the loss of a member they go on there, and must not need what was compacted meanwhile.

@@ -218,11 +218,11 @@ extension SharedWatches {
     }
 
     mutating func askForProgress(_ link: WatchLink, _ now: Instant) {
-        link.dropProgressRequests(before: now - limits.progressPatience)
+        link.dropProgressRequests(before: now - limits.progressPatience - link.delay)
         guard link.isProven, link.awaitsProgress, link.progressAt <= now else { return }
         link.noteProgressRequest(now: now)
         send(link, .progressRequest(.init()))
-        link.progressAt = now + link.progressPause
+        link.progressAt = now + max(link.progressPause, min(link.delay, limits.retryPauseMax))
         link.progressPause = min(link.progressPause + link.progressPause, limits.retryPauseMax)
     }
 

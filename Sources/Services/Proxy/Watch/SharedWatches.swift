@@ -28,7 +28,7 @@ struct SharedWatches: ~Copyable {
     private var linkIDs: [String: WatchLink.ID] = [:]
     private var lastLinkID: WatchLink.ID = 0
     /// Links for which `tend` has something to do.
-    private var restless: [WatchLink] = []
+    private(set) var restless: [WatchLink] = []
     /// Clients whose lagging watchers can get more.
     var ready: [WatchingClient] = []
     var round: UInt64 = 0

@@ -58,6 +58,8 @@ final class WatchLink {
     var wantsPositions = false
 
     // Time.
+    /// How long the network currently delays the member's answers. It is added to every patience.
+    var delay: Interval = .zero
     /// Since when no member has answered.
     private(set) var lostSince: Instant?
     private(set) var lossText = ""
@@ -109,7 +111,7 @@ final class WatchLink {
         retryPause = min(retryPause + retryPause, limits.retryPauseMax)
     }
 
-    func isLost(for patience: Interval, now: Instant) -> Bool { lostSince.map { now - $0 >= patience } ?? false }
+    func isLost(for patience: Interval, now: Instant) -> Bool { lostSince.map { now - $0 >= patience + delay } ?? false }
 
     // MARK: Progress
 

@@ -16,7 +16,8 @@ final class WatchRelay: TurnHandler, TimerHandler {
     private let translate: ((Bytes) -> Bytes?)?
     private var watches: SharedWatches
     private var streams: [WatchLink.ID: GRPCClientCall] = [:]
-    private var questions: [WatchLink.ID: GRPCClientCall] = [:]
+    /// The calls that carry each link's question. The first outcome applies.
+    private var questions: [WatchLink.ID: [GRPCClientCall]] = [:]
     private var isTimerSet = false
     /// Is told what the client of a stream has seen.
     private let saw: (StreamHandle, Int64) -> Void
@@ -96,7 +97,11 @@ final class WatchRelay: TurnHandler, TimerHandler {
 
     /// The turn that this begins does the rest.
     func timerFired(_ tag: UInt64, now: Instant) {
-        guard tag == Self.positionTag else { return isTimerSet = false }
+        guard tag == Self.positionTag else {
+            isTimerSet = false
+            for link in watches.restless { link.delay = streams[link.id]?.linkDelay ?? channel.connectAllowance }
+            return
+        }
         watches.refreshPositions()
         _ = channel.loop.schedule(now + watches.limits.positionInterval, self, tag: Self.positionTag)
     }
@@ -126,18 +131,31 @@ final class WatchRelay: TurnHandler, TimerHandler {
             streams[link] = call
             channel.start(call)
         case .send(let link, let message): streams[link]?.send(message)
-        case .ask(let link, let metadata, let question, let request):
-            let deadline = channel.loop.now + watches.limits.questionTimeout
-            let call = GRPCClientCall(GRPCMethod.txn.path, metadata: metadata, deadline: deadline, LinkQuestion(self, link, question))
-            questions[link] = call
-            call.send(request)
-            call.closeSend()
-            channel.start(call)
+        case .ask(let link, let metadata, let question, let request): ask(link, metadata, question, request)
         case .close(let link):
             streams.removeValue(forKey: link)?.cancel()
-            questions.removeValue(forKey: link)?.cancel()
+            cancelQuestion(of: link)
         }
     }
+
+    /// A member that answers other calls keeps the question while the next member is asked: it may be cut off, but all disks may also be slow.
+    private func ask(_ link: WatchLink.ID, _ metadata: GRPCMetadata, _ question: UInt64, _ request: Bytes) {
+        let earlier: [GRPCClientCall] = questions[link] ?? []
+        let call = GRPCClientCall(GRPCMethod.txn.path, metadata: metadata, LinkQuestion(self, link, question))
+        questions[link] = earlier + [call]
+        call.send(request)
+        call.closeSend()
+        let limit: Interval = watches.limits.questionTimeout.scaled(by: 1 << earlier.count)
+        let halfway: Instant = channel.loop.now + limit.divided(by: 2)
+        call.limitSilence(to: limit, on: channel.loop) { [unowned self] in
+            let isResponsive: Bool = call.connection.map { $0.answeredThrough > halfway } ?? false
+            guard isResponsive, earlier.count + 1 < watches.limits.questionCopiesMax else { return call.timeOut() }
+            ask(link, metadata, question, request)
+        }
+        channel.start(call, avoiding: earlier.compactMap(\.connection))
+    }
+
+    private func cancelQuestion(of link: WatchLink.ID) { for call in questions.removeValue(forKey: link) ?? [] { call.cancel() } }
 
     /// A member that hangs or has lost its leader keeps its connections. The watches go on at another.
     private func leaveMembers() {
@@ -165,20 +183,20 @@ final class WatchRelay: TurnHandler, TimerHandler {
 
     fileprivate func answered(_ outcome: Result<Bytes, GRPCStatus>, _ link: WatchLink.ID, _ question: UInt64, on call: GRPCClientCall) {
         if case .failure(let status) = outcome { _ = channel.isRefusedByLearner(status, call.connection) }
-        guard questions[link] === call else { return }
+        guard questions[link]?.contains(where: { $0 === call }) == true else { return }
+        cancelQuestion(of: link)
         guard case .failure(let status) = outcome, SharedWatches.isRefusal(status) else {
-            questions[link] = nil
             return watches.answered(link, question: question, outcome, now: channel.loop.now)
         }
         // Clients get the refusal in a response with a header, and an error has none. A member's answer to a watch has one, whatever it says.
-        let deadline = channel.loop.now + watches.limits.questionTimeout
         let answer = FirstHeader { [unowned self] header in
             questions[link] = nil
             if let header { watches.link(link)?.note(header) }
             watches.answered(link, question: question, outcome, now: channel.loop.now)
         }
-        let next = GRPCClientCall(GRPCMethod.watch.path, metadata: watches.link(link)?.metadata ?? [:], deadline: deadline, answer)
-        questions[link] = next
+        let next = GRPCClientCall(GRPCMethod.watch.path, metadata: watches.link(link)?.metadata ?? [:], answer)
+        questions[link] = [next]
+        next.limitSilence(to: watches.limits.questionTimeout, on: channel.loop)
         next.send(Etcdserverpb.WatchRequest.with { $0.requestUnion = .createRequest(.with { $0.key = [0] }) }.encoded())
         channel.start(next)
     }

@@ -115,6 +115,32 @@ import Testing
         first.cancel()
     }
 
+    // MARK: Limits on silence
+
+    @Test(arguments: [false, true])
+    func `neither answered probes nor refusals extend a limit on silence`(refuses: Bool) throws {
+        var limits = SilenceLimits()
+        limits.quiet = .milliseconds(10)
+        let fixture = try connectedFixture(members: 1, limits)
+        let answer: ScriptedMember.Answer = refuses ? .failure(GRPCCode.unavailable, "not now") : .silence
+        fixture.members[0].answer = { path, _ in path == Self.range ? answer : .message([]) }
+        var code: Int?
+        fixture.client.channel.unary(.range, Bytes(), deadline: .distantFuture, silenceMax: .seconds(1)) {
+            if case .failure(let status) = $0 { code = status.code }
+        }
+        #expect(fixture.run { code == GRPCCode.deadlineExceeded })
+    }
+
+    @Test func `a growing limit doubles up to eight times its first value, and returns to it`() {
+        var limit = GrowingLimit(.seconds(1))
+        let now = Instant(nanoseconds: 0)
+        for seconds: Int64 in [1, 2, 4, 8, 8] {
+            #expect(limit.value(now: now) == .seconds(seconds))
+            limit.noteExpiry(now: now)
+        }
+        #expect(limit.value(now: now + .seconds(70)) == .seconds(1))
+    }
+
     // MARK: Uploads
 
     /// The first probe after the put stands for the one that waits behind it. The others come over a second connection.

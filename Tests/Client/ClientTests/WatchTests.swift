@@ -11,6 +11,7 @@ import Testing
     private final class Store {
         let member: ScriptedMember
         var requests: [Etcdserverpb.WatchCreateRequest] = []
+        var cancelled: [Int64] = []
         var revision: Int64 = 10
         var nextID: Int64 = 0
         /// Refuses watches from before this revision.
@@ -20,6 +21,7 @@ import Testing
             self.member = member
             member.onMessage = { [unowned self] _, bytes in
                 guard let request = try? Etcdserverpb.WatchRequest(decoding: bytes) else { return }
+                if case .cancelRequest(let cancel)? = request.requestUnion { cancelled.append(cancel.watchID) }
                 guard case .createRequest(let create)? = request.requestUnion else { return }
                 created(create)
             }
@@ -249,6 +251,17 @@ import Testing
         #expect(store.requests[1].startRevision == 14)
         store.send(14...16, to: 1)
         #expect(Self.revisions(try watch.next(within: 60)) == [14, 15, 16])
+    }
+
+    @Test func `a compacted watch is cancelled at the member`() throws {
+        let fixture = try ClientFixture()
+        let store = Store(fixture.members[0])
+        store.compacted = 5
+        var options = WatchOptions()
+        options.revision = 2
+        let watches = [fixture.client.watch(.key([1])), fixture.client.watch(.key([2]), options)]
+        #expect(fixture.run { store.cancelled == [1] })
+        for watch in watches { watch.cancel() }
     }
 
     @Test func `a revision compacted while the connection was down ends the watch and says so`() throws {

@@ -11,7 +11,9 @@ import time
 import grpc
 import pytest
 
+from etcdtest import metrics
 from etcdtest.cluster import Writer
+from etcdtest.pair import http
 from etcdtest.proxy import Proxy
 from etcdtest.rpc import watch
 from etcdtest.waiting import PATIENCE, until
@@ -271,6 +273,23 @@ def test_a_compaction_and_progress_are_those_of_the_member(clusters, kind):
         last = member.put(b"k", b"last").header.revision
         until(lambda: all(stream.events[number] and stream.events[number][-1].kv.mod_revision == last for number in (0, 1)), "the next event")
         assert len(stream.events[0]) == 1 and len(stream.events[1]) == 8
+
+
+def test_a_compacted_watch_is_cancelled_at_the_member(clusters):
+    cluster = clusters("ours")
+    member = cluster.any()
+    revisions = [member.put(b"k", b"v").header.revision for _ in range(3)]
+    member.call("Compact", revision=revisions[-1], physical=True)
+
+    def watchers() -> float:
+        return sum(metrics.values(http(member.endpoint + "/metrics")[2], "etcd_debugging_mvcc_watcher_total").values())
+
+    with Proxy("grpc", cluster).start() as proxy, watching(proxy) as [stream]:
+        stream.add(key=b"keeps the stream open")
+        for number in range(3):
+            stream.add(key=b"%d" % number, start_revision=revisions[0])
+        until(lambda: len(stream.canceled) == 3, "the end of the compacted watches")
+        until(lambda: watchers() == 1, "the member to have only the running watch")
 
 
 def test_a_watch_that_would_miss_a_previous_value_is_cancelled_and_resumes(clusters):

@@ -1,0 +1,59 @@
+"""The gRPC proxy distinguishes a member behind a slow link from a frozen member."""
+
+import concurrent.futures
+import pathlib
+import signal
+from collections.abc import Callable
+
+import pytest
+
+from etcdtest import slownetwork
+from etcdtest.slownetwork import Link, SlowNetwork
+from slowmatrix.client_operations import connect_slowly
+from slowmatrix.deployment import Condition, Deployment
+
+pytestmark = pytest.mark.skipif(not slownetwork.is_available(), reason="needs root and TUN devices")
+
+
+def run(directory: pathlib.Path, condition: Condition, operation: Callable[[Deployment], None]) -> None:
+    with SlowNetwork(directory) as network:
+        deployment = Deployment(network, condition, is_upstream=False)
+        deployment.observer.inside(deployment.start)
+        deployment.observer.inside(lambda: operation(deployment))
+
+
+def freeze_during_transfer(deployment: Deployment) -> str:
+    """Freezes the member that has transferred a fifth of a large value, and returns its URL."""
+    network, proxy = deployment.network, [deployment.client]
+
+    def busy_members() -> list[int]:
+        totals = [network.carried(proxy, [host]) + network.carried([host], proxy) for host in deployment.hosts]
+        return [index for index, total in enumerate(totals) if total > deployment.condition.value_bytes / 5]
+
+    member = deployment.members[deployment.wait(busy_members, "the transfer has begun")[0]]
+    member.process.send_signal(signal.SIGSTOP)
+    return member.endpoint
+
+
+@pytest.mark.parametrize("command", ["put", "get"])
+def test_a_large_transfer_moves_away_from_a_frozen_member(tmp_path: pathlib.Path, command: str) -> None:
+    def operation(deployment: Deployment) -> None:
+        value = deployment.large_value()
+        deployment.put("large", value)
+        etcdctl = connect_slowly(deployment, "grpc-proxy")
+        etcdctl.run("get", "key")
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            output = pool.submit(etcdctl.run, command, "large", stdin=value)
+            frozen = freeze_during_transfer(deployment)
+            assert output.result() == {"put": "OK\n", "get": f"large\n{value}\n"}[command]
+        assert any(frozen in line and "does not answer" in line for line in deployment.client.log("grpc-proxy").splitlines())
+        assert "Error" not in etcdctl.host.log("etcdctl")
+
+    run(tmp_path, Condition(clients=Link(0.04, 2e6)), operation)
+
+
+def test_a_member_is_reached_whose_round_trip_exceeds_the_dial_timeout(tmp_path: pathlib.Path) -> None:
+    def operation(deployment: Deployment) -> None:
+        assert connect_slowly(deployment, "grpc-proxy").run("get", "key") == "key\nvalue\n"
+
+    run(tmp_path, Condition(clients=Link(2.3), size=1), operation)

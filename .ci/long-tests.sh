@@ -10,6 +10,7 @@ OPERATIONS=${OPERATIONS:-300000} ROUNDS=${ROUNDS:-1000} $pytest Tests/ProcessTes
 SHARED_TURNS=false ROUNDS=${ROUNDS:-200} $pytest Tests/ProcessTests/Member/test_crash.py
 SWAPS=${SWAPS:-200} $pytest Tests/ProcessTests/Cluster/test_rollback.py
 PYTHONPATH=Tests/Support $python Tests/ProcessTests/Procedures/compare_procedures.py --runbooks --seeds "1..${PROCEDURES:-500}"
+PYTHONPATH=Tests/Support $python Tests/ProcessTests/Slow/compare_slow.py --refresh --jobs 10 --attempts 2
 ALL_ADVICE=1 $pytest Tests/ProcessTests/Advice Tests/ProcessTests/Tools/test_doctor.py
 SWEEP=all $pytest -n 3 --dist load Tests/ProcessTests/Disk
 .ci/earlier.sh

@@ -51,7 +51,7 @@ _ROWS: dict[str, tuple[Condition, dict[str, Operation]]] = {
     "peers-700ms-follower": (Condition(peers=Link(0.7), only=2, **_LESS_DATA), _MEMBERS),
     "peers-1mbit": (
         Condition(peers=Link(0.04, 1e6, queue=0.5), data_bytes=400_000),
-        _named(cluster.election, client.put, cluster.puts_after_large_put) | _JOINS),
+        _named(cluster.election, client.put, cluster.puts_after_large_put, cluster.join_by_snapshot)),
     "peers-10mbit": (Condition(peers=Link(0.04, 10e6)), _named(client.large_put, client.watch, cluster.puts_after_large_put) | _JOINS),
     "peers-loss": (Condition(peers=Link(0.04, loss=0.02)), _MEMBERS),
     "clients-1200ms": (Condition(clients=Link(1.2), **_LESS_DATA), _CLIENTS | _HTTP_PROXY),

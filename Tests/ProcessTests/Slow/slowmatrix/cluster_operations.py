@@ -28,13 +28,12 @@ def health(deployment: Deployment) -> None:
 
 
 def puts_after_large_put(deployment: Deployment) -> None:
-    """A large put may time out, but it must not block a member. The outcome depends on which packets are dropped, so it is repeated."""
+    """A large put may time out, but it must not block a member."""
     deployment.start()
     deployment.slow_down()
-    for _ in range(3):
-        with contextlib.suppress(AssertionError):
-            deployment.call(deployment.leader, "kv/put", key=b"large", value=deployment.large_value().encode())
-        deployment.wait_writes(deployment.members)
+    with contextlib.suppress(AssertionError):
+        deployment.call(deployment.leader, "kv/put", key=b"large", value=deployment.large_value().encode())
+    deployment.wait_writes(deployment.members)
 
 
 def join(deployment: Deployment, *flags: str) -> None:

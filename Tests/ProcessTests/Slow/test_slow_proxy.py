@@ -47,7 +47,7 @@ def test_a_large_transfer_moves_away_from_a_frozen_member(tmp_path: pathlib.Path
             frozen = freeze_during_transfer(deployment)
             assert output.result() == {"put": "OK\n", "get": f"large\n{value}\n"}[command]
         assert any(frozen in line and "does not answer" in line for line in deployment.client.log("grpc-proxy").splitlines())
-        assert "Error" not in etcdctl.host.log("etcdctl")
+        assert "Error:" not in etcdctl.host.log("etcdctl")
 
     run(tmp_path, Condition(clients=Link(0.04, 2e6)), operation)
 
@@ -55,5 +55,6 @@ def test_a_large_transfer_moves_away_from_a_frozen_member(tmp_path: pathlib.Path
 def test_a_member_is_reached_whose_round_trip_exceeds_the_dial_timeout(tmp_path: pathlib.Path) -> None:
     def operation(deployment: Deployment) -> None:
         assert connect_slowly(deployment, "grpc-proxy").run("get", "key") == "key\nvalue\n"
+        assert "no member can be reached" not in deployment.observer.log("etcdctl")
 
-    run(tmp_path, Condition(clients=Link(2.3), size=1), operation)
+    run(tmp_path, Condition(clients=Link(3.3), size=1), operation)

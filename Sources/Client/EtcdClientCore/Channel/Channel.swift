@@ -153,10 +153,16 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
     private func isBeyond(_ bound: CallQueueBound, _ call: GRPCClientCall) -> Bool {
         let since = unreachableSince ?? Clock.now
         unreachableSince = since
-        guard Clock.now < since + bound.patience + connectAllowance, waiting.count < bound.callsMax else { return true }
+        guard Clock.now < since + patience(bound), waiting.count < bound.callsMax else { return true }
         guard waiting.reduce(call.queuedBytes, { $0 + $1.queuedBytes }) <= bound.bytesMax else { return true }
         if waiting.isEmpty { schedule(since + bound.patience) }
         return false
+    }
+
+    /// Before the first connection no round trip is known, so calls wait for as long as the first attempt does.
+    private func patience(_ bound: CallQueueBound) -> Interval {
+        let mayBeDistant: Bool = !links.contains(where: \.hasBeenReady) && links.contains(where: \.awaitsAcceptance)
+        return max(bound.patience + connectAllowance, mayBeDistant ? limits.attemptTimeout : .zero)
     }
 
     private func schedule(_ at: Instant) {
@@ -168,8 +174,8 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
     package func timerFired(_ tag: UInt64, now: Instant) {
         guard let bound = configuration.queueBound, let unreachableSince else { return }
         // A member may have come and gone meanwhile.
-        let limit: Instant = unreachableSince + bound.patience + connectAllowance
-        guard limit <= now else { return schedule(limit) }
+        let limit: Instant = unreachableSince + patience(bound)
+        guard limit <= now else { return schedule(min(limit, now + bound.patience)) }
         let calls = waiting
         waiting = []
         endedWaiting = 0

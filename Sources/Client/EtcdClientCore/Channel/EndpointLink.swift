@@ -75,6 +75,14 @@ final class EndpointLink: ConnectorDelegate, GRPCClientConnectionDelegate, GRPCC
 
     var allowance: Interval { (connection ?? overdue?.connection)?.allowance ?? formerAllowance }
 
+    var sharedAllowance: Interval {
+        guard !isClosed else { return .zero }
+        return channel.links.reduce(.zero) { $1 === self ? $0 : max($0, $1.usable?.transferAllowance ?? .zero) }
+    }
+
+    /// An attempt has neither connected nor failed within the dial timeout.
+    var awaitsAcceptance: Bool { overdue?.connector != nil }
+
     func isOver(_ connection: GRPCClientConnection?) -> Bool { connection != nil && connection === self.connection }
 
     /// False when the connection takes no calls now; the call is unchanged then.

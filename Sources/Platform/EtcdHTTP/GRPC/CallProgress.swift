@@ -31,6 +31,9 @@ struct CallProgress {
         if now - messageSince > ConnectionProgress.promptDelay { connection.noteBacklog(now: now) }
     }
 
+    /// The receiver has taken a message or ended a pause. The time before that says nothing about the link.
+    mutating func noteTaken(now: Instant) { messageSince = now }
+
     /// Returns the time of the last progress.
     mutating func look(at connection: ConnectionProgress, hasUnsentBytes: Bool, now: Instant) -> Instant {
         if hasUnsentBytes { delivery.end = .max }

@@ -42,6 +42,8 @@ final class ConnectionProgress {
     private static let answerDelayMax: Interval = .seconds(5)
     /// How long a late probe or a slow transfer is remembered, and the longest stall that a transfer earns.
     private static let memory: Interval = .seconds(2)
+    /// Fewer undelivered bytes are small requests on their way to a distant server.
+    private static let transferBytesMin: Int = 4 << 10
 
     // MARK: Observations
 
@@ -60,8 +62,7 @@ final class ConnectionProgress {
     }
 
     private func noteTransfer(now: Instant) {
-        let continues: Bool = now < transfer.upperBound + Self.memory
-        transfer = (continues ? min(transfer.lowerBound, now) : now)...now
+        transfer = (isTransferring(now: now) ? min(transfer.lowerBound, now) : now)...now
     }
 
     /// Reads the kernel's counters, at most once in a turn. A closed socket or a Unix socket has none.
@@ -88,7 +89,7 @@ final class ConnectionProgress {
         let hasAdvanced: Bool = delivery.pendingAt.map { deliveredAt > $0 } ?? false
         let isPending: Bool = deliveredBytes < min(delivery.end, writtenBytes)
         delivery.pendingAt = isPending ? sampledAt : nil
-        if hasAdvanced, isPending { noteTransfer(now: sampledAt) }
+        if hasAdvanced, isPending, writtenBytes - deliveredBytes >= Self.transferBytesMin { noteTransfer(now: sampledAt) }
         return hasAdvanced ? deliveredAt : nil
     }
 
@@ -102,6 +103,8 @@ final class ConnectionProgress {
         let isTransferRecent: Bool = now < transfer.upperBound + forRoundTrips + forTransfer + Self.memory
         return isTransferRecent ? forRoundTrips + forTransfer : forRoundTrips
     }
+
+    func isTransferring(now: Instant) -> Bool { now < transfer.upperBound + Self.memory }
 
     /// For how long data has moved since the start of the latest answered call.
     var queueDelay: Interval { max(.zero, max(frameAt, transfer.upperBound) - answeredThrough) }

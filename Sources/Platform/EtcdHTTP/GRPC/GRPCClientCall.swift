@@ -233,7 +233,11 @@ package final class GRPCClientCall: TimerHandler {
 
     /// While true the handler gets no messages, and the server can send no more than one window.
     package var isPaused = false {
-        didSet { if oldValue, !isPaused { deliver() } }
+        didSet {
+            guard oldValue, !isPaused else { return }
+            progress.noteTaken(now: Clock.now)
+            deliver()
+        }
     }
 
     /// False when the response's head is larger than allowed.
@@ -274,7 +278,9 @@ package final class GRPCClientCall: TimerHandler {
     private func deliver() {
         guard !isDelivering else { return }
         isDelivering = true
+        let heldBytes: Int = incoming.count
         deliverMessages()
+        if incoming.count < heldBytes, !incoming.isEmpty || partial.missing > 0 { progress.noteTaken(now: Clock.now) }
         isDelivering = false
         guard !isOver else { return }
         if !isPaused, withheldBytes > 0, let session {

@@ -9,6 +9,12 @@ package protocol GRPCClientConnectionDelegate: AnyObject {
     func draining(_ connection: GRPCClientConnection)
     /// It has ended, and so have all calls on it. The reason is for people.
     func closed(_ connection: GRPCClientConnection, _ reason: String)
+    /// The largest `transferAllowance` of the other connections, which may share a link with this one.
+    var sharedAllowance: Interval { get }
+}
+
+extension GRPCClientConnectionDelegate {
+    package var sharedAllowance: Interval { .zero }
 }
 
 /// One HTTP/2 connection to a server, for gRPC calls.
@@ -239,7 +245,9 @@ package final class GRPCClientConnection: EventHandler, TimerHandler {
     // MARK: Slow links
 
     /// The time to add to a limit on silence: about two round trips, and zero on a fast network.
-    package var allowance: Interval { sampledProgress().allowance(now: loop.now) }
+    package var allowance: Interval { sampledProgress().allowance(now: loop.now) + (delegate?.sharedAllowance ?? .zero) }
+    /// Zero except during a slow transfer, which fills the link's queue, so that the packets of other connections are delayed or dropped.
+    package var transferAllowance: Interval { progress.isTransferring(now: loop.now) ? progress.allowance(now: loop.now) : .zero }
     /// How long answers currently wait behind other data. It includes the time between two calls, so it is of use only with regular probes.
     package var queueDelay: Interval { progress.queueDelay }
     /// The start of the latest call that the server has begun to answer.

@@ -40,6 +40,9 @@ package final class HTTP1ClientConnection: ConnectorDelegate, EventHandler, Time
     private var lastReadAt: Instant
     private var blockedSince: Instant?
     private var idleSince: Instant
+    private var progress = TCPProgress()
+    /// The extra time for the link's round trips in this exchange.
+    private var allowance: Interval = .zero
 
     package init(_ context: HTTP1ClientContext, url: TransportURL) {
         self.context = context
@@ -86,11 +89,13 @@ package final class HTTP1ClientConnection: ConnectorDelegate, EventHandler, Time
         lastReadAt = beganAt
         isRequestComplete = false
         wantsRoom = false
+        allowance = .zero
         hasSent = false
         isPaused = false
         response = HTTP1ClientResponseReader(context.limits)
         if case .new = state {
-            do { (connector, forwarder) = try context.route(to: url) } catch { return fail(HTTP1ClientFailure(.connect, "\(error)")) }
+            let timeout: Interval = request.connectTimeout ?? context.limits.connectTimeout
+            do { (connector, forwarder) = try context.route(to: url, timeout: timeout) } catch { return fail(HTTP1ClientFailure(.connect, "\(error)")) }
         }
         encodeHead()
         switch request.body {
@@ -325,17 +330,23 @@ package final class HTTP1ClientConnection: ConnectorDelegate, EventHandler, Time
         case .resolving: return (request.lookupTimeout.map { beganAt + $0 } ?? .distantFuture, "lookup \(url.host): timed out")
         case .connecting: break
         case .exchange where response.awaitsHead:
-            if isRequestComplete, let timeout = request.headTimeout { consider(awaitsSince + timeout, "no response from \(url.text) in time") }
+            let since: Instant = max(awaitsSince, progress.deliveredAt, progress.arrivedAt)
+            if isRequestComplete, let timeout = request.headTimeout { consider(since + timeout + allowance, "no response from \(url.text) in time") }
         case .exchange:
-            if let timeout = request.silenceTimeout, !isPaused { consider(lastReadAt + timeout, "\(url.text) was silent for \(timeout.text)") }
+            let since: Instant = max(lastReadAt, progress.arrivedAt)
+            if let timeout = request.silenceTimeout, !isPaused { consider(since + timeout + allowance, "\(url.text) was silent for \(timeout.text)") }
         }
-        if let blockedSince { consider(blockedSince + request.stallTimeout, "\(url.text) takes no bytes") }
+        if let blockedSince { consider(max(blockedSince, progress.deliveredAt) + request.stallTimeout + allowance, "\(url.text) takes no bytes") }
         if let deadline = request.deadline { consider(beganAt + deadline, "no complete response from \(url.text) within \(deadline.text)") }
         return next
     }
 
     package func timerFired(_ tag: UInt64, now: Instant) {
         timerAt = .distantFuture
+        if case .exchange = state, nextDeadline.at <= now, let statistics = TCPStatistics(stream?.descriptor ?? -1) {
+            progress.update(statistics, now: Clock.now)
+            if request.allowsForRoundTrips { allowance = statistics.allowance }
+        }
         let next = nextDeadline
         guard next.at <= now else { return arm() }
         switch state {

@@ -24,9 +24,9 @@ package final class HTTP1ClientContext {
     deinit { unsafe readBuffer.deallocate() }
 
     /// The way to a server. `forwarder` is the proxy that takes the requests and passes them on, as HTTP proxies do for servers without TLS.
-    func route(to url: TransportURL) throws(Connector.Failure) -> (connector: Connector, forwarder: ForwardProxy?) {
+    func route(to url: TransportURL, timeout: Interval) throws(Connector.Failure) -> (connector: Connector, forwarder: ForwardProxy?) {
         func connector(_ place: Connector.Destination.Place, host: String, isSecure: Bool) -> Connector {
-            Connector(.init(place, host: host, isSecure: isSecure), dialer: dialer, resolver: resolver, timeout: limits.connectTimeout)
+            Connector(.init(place, host: host, isSecure: isSecure), dialer: dialer, resolver: resolver, timeout: timeout)
         }
         if url.isUnix { return (connector(.unix(path: url.socketPath), host: url.unixHost, isSecure: url.isTLS), nil) }
         let proxy = try proxies.proxy(for: url.hostAndPort, isSecure: url.isTLS)

@@ -21,20 +21,35 @@ package struct HTTP1ClientRequest: Sendable {
 
     /// For the lookup of the server's name; nil: as long as resolv.conf allows. The other times begin after it.
     package var lookupTimeout: Interval?
+    /// For each attempt to connect; nil: `HTTP1ClientLimits.connectTimeout`.
+    package var connectTimeout: Interval?
     /// For the whole exchange, from the beginning (connecting included) to the response's last byte.
     package var deadline: Interval?
-    /// From the beginning, or the last byte of the request's body, to the response's head.
+    /// The longest silence before the response's head. A request that is still draining from the socket buffer is not silence.
     package var headTimeout: Interval?
-    /// Between two pieces of the response's body.
+    /// Between two packets of the response's body.
     package var silenceTimeout: Interval?
     /// Output waits and the server takes nothing of it.
     package var stallTimeout = Interval.seconds(30)
+    /// Whether the last three timeouts are extended by `TCPStatistics.allowance`.
+    package var allowsForRoundTrips: Bool = false
 
     package init(_ method: String, _ target: String, headers: [(name: String, value: String)] = [], body: Body = .none) {
         self.method = method
         self.target = target
         self.headers = headers
         self.body = body
+    }
+
+    /// Makes the exchange fail after `patience` without progress. Use this instead of `deadline` for a limit that the user cannot change.
+    /// `total` ends an exchange with a server that trickles bytes.
+    package mutating func limitSilence(to patience: Interval, total: Interval = .seconds(300)) {
+        connectTimeout = patience
+        headTimeout = patience
+        silenceTimeout = patience
+        stallTimeout = patience
+        allowsForRoundTrips = true
+        deadline = total
     }
 }
 

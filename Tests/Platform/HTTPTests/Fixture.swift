@@ -14,6 +14,8 @@ final class Fixture {
     init(calls: CallCounters? = nil, _ change: (inout HTTPLimits) -> Void = { _ in }) throws {
         loop = try EventLoop()
         var limits = HTTPLimits()
+        // Otherwise the frames that a test sees would depend on the machine's speed.
+        limits.uploadConfirmationInterval = .seconds(3600)
         change(&limits)
         server = HTTPServer(loop: loop, limits: limits, calls: calls, grpc: delegate, http: delegate, uploads: delegate, delegate: delegate)
         delegate.server = server

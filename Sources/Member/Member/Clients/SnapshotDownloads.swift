@@ -62,6 +62,11 @@ final class SnapshotDownloads: TimerHandler {
         checkTimer = loop.schedule(loop.now + min(.seconds(1), server.limits.writeStallTimeout), self, tag: Self.checkTag)
     }
 
+    private func isStalled(_ transfer: SnapshotTransfer, on stream: StreamHandle) -> Bool {
+        let idleTime: Interval = transfer.idleTime(queuedBytes: server.queuedBytes(stream), now: loop.now)
+        return idleTime >= server.limits.writeStallTimeout && !server.isSendingBacklog(stream)
+    }
+
     /// A file takes as much of the disk as the database. So it goes when its clients read nothing, and also when they read slowly while others
     /// need the room.
     private func checkSnapshots() {
@@ -74,7 +79,7 @@ final class SnapshotDownloads: TimerHandler {
                 endSnapshot(
                     stream,
                     "this snapshot was read too slowly, and other snapshots need its space on the member's disk: read it faster, or retry later")
-            } else if transfer.idleTime(queuedBytes: server.queuedBytes(stream), now: loop.now) >= server.limits.writeStallTimeout {
+            } else if isStalled(transfer, on: stream) {
                 endSnapshot(stream, "nothing was read of this snapshot for \(server.limits.writeStallTimeout.text): ask for it again")
             } else {
                 scheduleSnapshotCheck()

@@ -409,7 +409,7 @@ final class HTTP1Session {
     var deadline: Instant {
         let limits = server.limits
         return switch phase {
-        case .head: phaseSince + (isInHead || served == 0 ? limits.headTimeout : limits.idleTimeout)
+        case .head: phaseSince + (isInHead || served == 0 ? limits.headTimeout + connection.allowance : limits.idleTimeout)
         case .body, .chunked: isBidirectional ? .distantFuture : phaseSince + limits.bodyTimeout
         case .admitting, .responding, .closing: .distantFuture
         }

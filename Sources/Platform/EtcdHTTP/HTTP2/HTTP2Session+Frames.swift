@@ -21,6 +21,7 @@ extension HTTP2Session {
         keepBorrowed()
         openConnectionWindow()
         countHeld()
+        if connection.unfinishedBytes > 0 { confirmUpload() } else { nextConfirmationAt = .distantFuture }
         return !isOver
     }
 

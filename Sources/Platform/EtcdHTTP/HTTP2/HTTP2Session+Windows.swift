@@ -1,4 +1,5 @@
 import EtcdBase
+import EtcdPlatform
 
 /// How much a client may send of its requests (RFC 9113 §5.2).
 ///
@@ -12,6 +13,18 @@ extension HTTP2Session {
         guard receiveWindow <= whole / 2, !isOver else { return }
         sendWindowUpdate(0, whole - receiveWindow)
         receiveWindow = whole
+    }
+
+    /// Shows the client that its slow upload is arriving. Its pings wait behind the upload, and a load balancer hides TCP's acknowledgements.
+    func confirmUpload() {
+        let now: Instant = server.loop.now
+        let next: Instant = now + server.limits.uploadConfirmationInterval
+        guard nextConfirmationAt <= now else { return nextConfirmationAt = min(nextConfirmationAt, next) }
+        nextConfirmationAt = next
+        guard isEstablished, !isOver, receiveWindow < Int(Int32.max) else { return }
+        // The smallest increment leaves flow control as it is, and is also possible in the middle of a frame.
+        sendWindowUpdate(0, 1)
+        receiveWindow += 1
     }
 
     private func sendWindowUpdate(_ id: Int32, _ bytes: Int) {
@@ -65,7 +78,7 @@ extension HTTP2Session {
     /// When those that wait fail, if the client does not go on with others. It has nothing to do with it while complete calls wait to be served.
     var memoryDeadline: Instant {
         guard !waitingForMemory.isEmpty, connection.reservations > 0, connection.pacing.isEmpty else { return .distantFuture }
-        return connection.reservationUsedAt + server.limits.reservationPatience
+        return connection.reservationUsedAt + server.limits.reservationPatience + connection.allowance
     }
 
     /// The client does not go on with the messages that have their memory. Without this, its other long requests would wait as long as those may take.

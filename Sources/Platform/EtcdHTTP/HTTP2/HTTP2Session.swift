@@ -46,6 +46,8 @@ final class HTTP2Session {
     var lastAbandoned: Int32 = 0
     /// How much more the client may send on all streams together.
     var receiveWindow = HTTP2Session.windowBytes
+    /// When `confirmUpload` may send its next frame. The distant future while no request is incomplete.
+    var nextConfirmationAt: Instant = .distantFuture
     /// Streams with `borrowed` set; copied out before the read buffer is reused.
     @exclusivity(unchecked) private var uncheckedBorrowers = [ServerStream]()
     var borrowers: [ServerStream] {
@@ -113,6 +115,7 @@ final class HTTP2Session {
 
     // Our own pings.
     var pingSentAt: Instant?
+    private var queuedPing = QueuedPing(position: 0)
     /// GOAWAY was announced; the final one follows when this ping comes back.
     private var drainPing = false
     private(set) var isDraining = false
@@ -245,8 +248,8 @@ final class HTTP2Session {
 
     private var silenceDeadline: Instant {
         let limits = server.limits
-        if !isEstablished { return begunAt + limits.headTimeout }
-        if let openBlock { return openBlock.begunAt + limits.headTimeout }
+        if !isEstablished { return begunAt + limits.headTimeout + connection.allowance }
+        if let openBlock { return openBlock.begunAt + limits.headTimeout + connection.allowance }
         if let pingSentAt { return pingSentAt + limits.keepaliveTimeout }
         return connection.lastReadAt + limits.keepaliveInterval
     }
@@ -254,12 +257,16 @@ final class HTTP2Session {
     /// Pings a silent client; closes one that does not answer, or whose preface or header block does not come.
     func checkTime(now: Instant) {
         if memoryDeadline <= now { refuseWaiting() }
+        if let sentAt = pingSentAt, silenceDeadline <= now, let statistics = connection.statistics {
+            pingSentAt = max(sentAt, queuedPing.lastAdvance(statistics, now: now))
+        }
         guard silenceDeadline <= now else { return }
         if isEstablished, openBlock == nil, pingSentAt == nil { sendPing(now: now) } else { connection.closeLate() }
     }
 
     private func sendPing(now: Instant) {
         pingSentAt = now
+        queuedPing = QueuedPing(position: connection.outputEnd)
         waiting.append(frame: .ping, stream: 0, count: 8)
         waiting.append(bigEndian: Self.keepalivePayload)
         connection.needsFlush()

@@ -47,6 +47,8 @@ final class Connection: EventHandler, TimerHandler {
     /// Incomplete messages whose memory is reserved, and when something of one came last.
     var reservations = 0
     var reservationUsedAt = Instant(nanoseconds: 0)
+    /// When such a message last grew by `HTTPLimits.progressBytesMin`.
+    var reservationAdvancedAt = Instant(nanoseconds: .min)
     /// Bytes that are remembered of its calls.
     var keptBytes = 0
     var openStreams = 0
@@ -72,6 +74,9 @@ final class Connection: EventHandler, TimerHandler {
     let acceptedAt: Instant
     private(set) var lastReadAt: Instant
     private(set) var lastWrittenAt: Instant
+    /// The extra time that the client gets for its link's round trips. It is measured when a timeout is about to expire.
+    private(set) var allowance: Interval = .zero
+    private var drain = OutputDrain()
     private var timer = TimerID.none
     private var timerAt = Instant.distantFuture
 
@@ -317,11 +322,25 @@ final class Connection: EventHandler, TimerHandler {
         arm()
     }
 
-    private var isStalled: Bool { (stallDeadline ?? .distantFuture) <= server.loop.now }
+    private func isStalled(now: Instant) -> Bool {
+        guard let stallDeadline, stallDeadline <= now else { return false }
+        return blockedSince == nil ? !isSendingBacklog() : !drain.isMoving(stream.descriptor, server.limits, now: now)
+    }
+
+    /// Whether output is queued in the kernel, and the client is receiving it.
+    func isSendingBacklog() -> Bool {
+        guard let statistics, statistics.unsentBytes > 0 else { return false }
+        return drain.isMoving(stream.descriptor, server.limits, now: server.loop.now)
+    }
+
+    var statistics: TCPStatistics? { TCPStatistics(stream.descriptor) }
+
+    /// The position in the TCP stream at which the output that is encoded so far ends.
+    var outputEnd: UInt64 { (statistics?.writtenBytes ?? 0) &+ UInt64(unsent.count - unsentOffset) }
 
     private var stallDeadline: Instant? {
         guard let since = blockedSince ?? shutSince else { return nil }
-        return since + server.limits.writeStallTimeout
+        return max(since + server.limits.writeStallTimeout, drain.deadline)
     }
 
     private var isFinished: Bool {
@@ -441,7 +460,7 @@ final class Connection: EventHandler, TimerHandler {
         var next = Instant.distantFuture
         if let stallDeadline { next = stallDeadline }
         switch state {
-        case .sniffing: next = min(next, acceptedAt + limits.headTimeout)
+        case .sniffing: next = min(next, acceptedAt + limits.headTimeout + allowance)
         case .http1(let session): next = min(next, session.deadline)
         case .http2(let session): next = min(next, session.deadline)
         case .webSocket(let session): next = min(next, session.deadline)
@@ -454,9 +473,10 @@ final class Connection: EventHandler, TimerHandler {
         timerAt = .distantFuture
         guard !isClosed else { return }
         let limits = server.limits
-        if isStalled { return server.disconnect(self, .readsNothing) }
+        if nextDeadline <= now { allowance = statistics?.allowance ?? .zero }
+        if isStalled(now: now) { return server.disconnect(self, .readsNothing) }
         switch state {
-        case .sniffing: if acceptedAt + limits.headTimeout <= now { return closeLate() }
+        case .sniffing: if acceptedAt + limits.headTimeout + allowance <= now { return closeLate() }
         case .http1(let session): if session.deadline <= now { session.timedOut() }
         case .http2(let session): session.checkTime(now: now)
         case .webSocket(let session): if session.deadline <= now { return close() }

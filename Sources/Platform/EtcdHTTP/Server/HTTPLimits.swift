@@ -61,6 +61,8 @@ package struct HTTPLimits: Sendable {
     /// Requests that wait for such memory fail when those that have it have not gone on for so long.
     package var reservationPatience = Interval.seconds(10)
     package var connectionWindowBytes: Int32 = 8 << 20
+    /// While a request arrives slowly, its client gets a window update this often.
+    package var uploadConfirmationInterval: Interval = .milliseconds(100)
     /// Streams that a client may reset, or have reset by its mistakes, and frames without effect: at once, and in each second after that.
     package var resetBurst: UInt64 = 20_000
     package var resetsPerSecond: UInt64 = 2_000
@@ -73,10 +75,13 @@ package struct HTTPLimits: Sendable {
     package var connectionsMax = Int.max
     /// Time that a new connection has for its first request before it is the first to give up its place.
     package var silenceMax = Interval.seconds(1)
-    /// For the first complete request head or HTTP/2 preface, and for each HTTP/1 request head from its first byte.
+    /// For the first complete request head or HTTP/2 preface, and for each HTTP/1 request head from its first byte. A distant client
+    /// also gets `TCPStatistics.allowance`.
     package var headTimeout = Interval.seconds(10)
-    /// For a whole request, from its head on. Not for bodies that services take in pieces.
+    /// For a request to become complete, or to grow by another `progressBytesMin`. Not for bodies that services take in pieces.
     package var requestTimeout = Interval.seconds(120)
+    /// Separates a slow link from a client that trickles bytes to hold memory. It is the size of an HTTP/2 frame and of a TLS record.
+    static let progressBytesMin: Int = 16 << 10
     /// Between two pieces of an HTTP/1 request's body.
     package var bodyTimeout = Interval.seconds(60)
     /// An HTTP/1 connection between two requests.

@@ -49,6 +49,11 @@ extension HTTPServer {
             }
         }
         countUnfinished(bytes.byteCount, of: connection)
+        let completesBlock: Bool = stream.pending.count % HTTPLimits.progressBytesMin + bytes.byteCount >= HTTPLimits.progressBytesMin
+        if completesBlock {
+            stream.sweeps = 0
+            if stream.reservation == .made { connection.reservationAdvancedAt = loop.now }
+        }
         stream.pending.append(bytes)
         return true
     }
@@ -206,7 +211,7 @@ extension HTTPServer {
 
     // MARK: Time
 
-    /// A request has to be complete within `HTTPLimits.requestTimeout`, measured in so many steps.
+    /// A request has to be complete, or make progress, within `HTTPLimits.requestTimeout`, measured in so many steps.
     private static let stepsOfRequest: UInt8 = 4
     /// A streaming call may be silent for longer before its first message.
     private static let stepsOfSilence: UInt8 = 20
@@ -220,6 +225,7 @@ extension HTTPServer {
                 stream.sweeps = 0
                 continue
             }
+            guard !isQueuedBehindUpload(stream) else { continue }
             stream.sweeps += 1
             guard stream.sweeps > steps else { continue }
             group.turnedAway.tooLate.add()
@@ -227,6 +233,12 @@ extension HTTPServer {
             let text = "the request did not arrive completely within \(time.text)"
             if stream.isCall { refuse(stream, code: GRPCCode.deadlineExceeded, text) } else { refuse(stream, status: 408, text + "\n") }
         }
+    }
+
+    /// The client may not send more of this request until earlier requests have arrived, and those are making progress.
+    private func isQueuedBehindUpload(_ stream: ServerStream) -> Bool {
+        guard stream.reservation == .wanted, let connection = stream.connection else { return false }
+        return nextSweep < connection.reservationAdvancedAt + limits.requestTimeout
     }
 
     /// Nil: the client owes nothing.

@@ -273,6 +273,9 @@ package final class HTTPServer: TurnHandler, TimerHandler {
         return stream.head.fields.first { stream.head.text($0.name) == name }.map { stream.head.text($0.value) }
     }
 
+    /// Whether the stream's connection has output queued in the kernel, and the client is receiving it.
+    package func isSendingBacklog(_ handle: StreamHandle) -> Bool { stream(handle)?.connection?.isSendingBacklog() ?? false }
+
     /// Closes the stream's connection when what was sent on it has not been acknowledged for so long.
     package func limitUnacknowledged(of handle: StreamHandle, to time: Interval) { stream(handle)?.connection?.limitUnacknowledged(to: time) }
 

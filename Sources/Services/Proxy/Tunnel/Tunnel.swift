@@ -22,6 +22,7 @@ final class Tunnel: ConnectorDelegate, TimerHandler {
     let address: String
     let host: ConnectionHosts.Host
     private let began: Instant
+    private var connectedAt: Instant = .distantFuture
     /// The client has sent something.
     private var hasSpoken = false
     /// A member has said something to that.
@@ -48,8 +49,12 @@ final class Tunnel: ConnectorDelegate, TimerHandler {
     /// The client has sent nothing yet, though it speaks first in all protocols of etcd, or one side takes nothing of what waits for it.
     func isOverdue(_ limits: HTTPLimits) -> Bool {
         let now = server.loop.now
-        guard hasSpoken || now - began < limits.headTimeout else { return true }
-        return [client, member].contains { now - ($0?.blockedSince ?? now) >= limits.writeStallTimeout }
+        // The client is not read until a member has accepted the connection.
+        guard let member else { return now - began >= TunnelServer.connectTimeout }
+        if !hasSpoken, now - connectedAt >= limits.headTimeout {
+            return now - connectedAt >= limits.headTimeout + (TCPStatistics(client.descriptor)?.allowance ?? .zero)
+        }
+        return client.isStalled(limits) || member.isStalled(limits)
     }
 
     /// Its member has been unfit for a while, and another fit. Is asked regularly.
@@ -63,20 +68,30 @@ final class Tunnel: ConnectorDelegate, TimerHandler {
     func tryNext() {
         guard !isOver else { return }
         server.loop.cancel(timer)
-        guard let target = server.targets.next(after: tried) else { return attempts.isEmpty ? waitForMembers() : () }
+        guard let target = server.targets.next(after: tried) else { return waitForMembers() }
         tried.append(target)
-        let connector = server.connector(to: target)
+        let connector = server.connector(to: target, timeout: TunnelServer.connectTimeout)
         attempts.append((target, connector))
-        // The name of a member that is gone may be one that no server answers for. Its lookup goes on while the next member is tried.
-        timer = server.loop.schedule(server.loop.now + TunnelServer.connectTimeout, self)
+        // A slow lookup or handshake continues while the next member is tried.
+        timer = server.loop.schedule(server.loop.now + TunnelServer.attemptDelay, self)
         connector.start(self)
     }
 
     /// All have been tried. They may be about to start, as during an upgrade.
     private func waitForMembers() {
-        guard server.loop.now < began + TunnelServer.patience else { return end(isBroken: true) }
-        tried = []
+        guard server.loop.now < began + TunnelServer.patience else {
+            return attempts.isEmpty ? end(isBroken: true) : server.probe(attempts.map(\.target))
+        }
+        tried = attempts.map(\.target)
         timer = server.loop.schedule(server.loop.now + .milliseconds(200), self)
+    }
+
+    /// Tries a member again that has become reachable. An attempt that began during the outage may be in a long retransmission pause.
+    func noteReturn(of target: ServiceRecord) {
+        guard tried.contains(target) else { return }
+        tried.removeAll { $0 == target }
+        server.loop.cancel(timer)
+        timer = server.loop.schedule(server.loop.now, self)
     }
 
     func timerFired(_ tag: UInt64, now: Instant) { tryNext() }
@@ -89,10 +104,11 @@ final class Tunnel: ConnectorDelegate, TimerHandler {
     }
 
     func connector(_ connector: Connector, connected stream: consuming ByteStream, to address: SocketAddress) {
+        target = attempts.first { $0.connector === connector }?.target
+        connectedAt = server.loop.now
         for attempt in attempts {
             let reason = attempt.connector.isLookingUp ? "lookup: timed out" : "connect: timed out"
-            server.note(attempt.target, isReachable: attempt.connector === connector, reason)
-            target = attempt.target
+            server.note(attempt.target, isReachable: attempt.target == target, reason)
             if attempt.connector === connector { break }
         }
         stopConnecting()

@@ -50,7 +50,7 @@ final class TunnelDiscovery {
     private func ask(_ record: ServiceRecord, _ done: @escaping (Bool) -> Void) {
         guard let url = try? TransportURL("https://\(record)") else { return done(false) }
         var request = HTTP1ClientRequest("GET", "/version")
-        request.deadline = .seconds(5)
+        request.limitSilence(to: .seconds(5), total: TunnelServer.connectTimeout)
         client.send(request, to: [url], bodyBytesMax: 64 << 10) { [logger] outcome in
             // A member that wants a certificate of its clients says so after it has proved its own.
             if case .failure(let failure) = outcome, !failure.reason.contains("remote error: tls") {

@@ -1,5 +1,6 @@
 import CEtcdSystem
 import EtcdBase
+import EtcdHTTP
 import EtcdPlatform
 
 /// One side of a tunnel: a socket, and the bytes that it has not taken yet. Loop's thread.
@@ -14,7 +15,8 @@ final class TunnelEnd: EventHandler {
     private var pending = ByteBuffer()
     private var written = 0
     /// Since when it takes nothing of that.
-    private(set) var blockedSince: Instant?
+    private var blockedSince: Instant?
+    private var drain = OutputDrain()
     /// This side has sent its last byte.
     var hasEnded = false
     /// This side has been told that no more comes.
@@ -33,6 +35,12 @@ final class TunnelEnd: EventHandler {
     var hasPending: Bool { written < pending.count }
     /// Both directions are over.
     var isDone: Bool { hasEnded && isShut }
+
+    /// Whether this side has stopped taking the bytes that wait for it.
+    func isStalled(_ limits: HTTPLimits) -> Bool {
+        guard let blockedSince, loop.now - blockedSince >= limits.writeStallTimeout else { return false }
+        return !drain.isMoving(descriptor, limits, now: loop.now)
+    }
 
     /// Waits for these events. Requires a socket that is not closed.
     func wait(for wanted: Readiness) throws(SystemError) {

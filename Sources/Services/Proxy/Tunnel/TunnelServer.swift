@@ -10,9 +10,12 @@ import EtcdPlatform
 /// of the members to `TunnelMembers`, the choice among them to `TunnelTargets`, and the bytes to `Tunnel`. Loop's thread.
 @safe
 final class TunnelServer: EventHandler, TimerHandler {
-    /// How long a client waits while no member can be reached.
+    /// How long a client waits while all members refuse connections.
     static let patience = Interval.seconds(3)
-    static let connectTimeout = Interval.seconds(1)
+    /// After this time the next member is tried, while the earlier attempts continue.
+    static let attemptDelay: Interval = .seconds(1)
+    /// The same limit as in etcd's gateway.
+    static let connectTimeout: Interval = .seconds(30)
     /// How long connections stay at an unfit member. Ending them fails their calls, which one late answer must not cause.
     static let unfitTime: Interval = .seconds(2)
     private static let drainTime = Interval.seconds(5)
@@ -35,7 +38,7 @@ final class TunnelServer: EventHandler, TimerHandler {
     private let limits = HTTPLimits()
     let hosts = ConnectionHosts()
     private var tunnels: [ObjectIdentifier: Tunnel] = [:]
-    private var probes: [ServiceRecord: Connector] = [:]
+    private var probes: [ServiceRecord: TunnelProbe] = [:]
     private var silent: Set<ServiceRecord> = []
     private var hasReachedMember: Bool = false
     /// Nil while the gateway takes connections.
@@ -130,18 +133,20 @@ final class TunnelServer: EventHandler, TimerHandler {
     // MARK: Members
 
     /// As in etcd, the gateway connects without a proxy.
-    func connector(to target: ServiceRecord) -> Connector {
+    func connector(to target: ServiceRecord, timeout: Interval) -> Connector {
         let destination = Connector.Destination(.tcp(HostAndPort(target.target, target.port)), host: target.target, isSecure: false)
-        return Connector(destination, dialer: own.refusing(.plain), resolver: resolver, timeout: Self.connectTimeout)
+        return Connector(destination, dialer: own.refusing(.plain), resolver: resolver, timeout: timeout)
     }
 
     func note(_ target: ServiceRecord, isReachable: Bool, _ reason: String) {
         let isNews: Bool = targets.set(target, isReachable: isReachable)
+        if isReachable { probes.removeValue(forKey: target)?.cancel() }
         if isReachable, isNews || !hasReachedMember {
             hasReachedMember = true
             members.noteArrival()
         }
         guard isNews else { return }
+        if isReachable { for tunnel in tunnels.values { tunnel.noteReturn(of: target) } }
         // As etcd's gateway words it.
         if isReachable { return logger.info("activated", ["address": .string(target.description)]) }
         logger.warn(
@@ -171,15 +176,12 @@ final class TunnelServer: EventHandler, TimerHandler {
     /// A member that is back gets connections within a second, and sooner with a shorter `--retry-delay`.
     private var pauseBetweenProbes: Interval { retryDelay > .zero ? min(retryDelay, .seconds(1)) : .seconds(1) }
 
-    private func probe(_ records: [ServiceRecord]) {
-        for target in records where probes[target] == nil {
-            let probe = TunnelProbe { [unowned self] failure in
-                probes[target] = nil
-                note(target, isReachable: failure == nil, failure ?? "")
-            }
-            let connector = connector(to: target)
-            probes[target] = connector
-            connector.start(probe)
+    func probe(_ records: [ServiceRecord]) {
+        probes = probes.filter { $0.value.isRunning }
+        for target in records {
+            let probe: TunnelProbe = probes[target] ?? TunnelProbe(target, self)
+            probes[target] = probe
+            probe.start()
         }
     }
 
@@ -224,14 +226,4 @@ final class TunnelServer: EventHandler, TimerHandler {
         guard !tunnels.isEmpty else { return loop.stop() }
         _ = loop.schedule(now + .milliseconds(50), self, tag: Timer.drain.rawValue)
     }
-}
-
-/// Finds out whether a member takes connections again.
-private final class TunnelProbe: ConnectorDelegate {
-    private let done: (_ failure: String?) -> Void
-
-    init(_ done: @escaping (String?) -> Void) { self.done = done }
-
-    func connector(_ connector: Connector, connected stream: consuming ByteStream, to address: SocketAddress) { done(nil) }
-    func connector(_ connector: Connector, failed failure: Connector.Failure) { done(failure.description) }
 }

@@ -50,6 +50,7 @@ final class ForwardedRequest: HTTP1ClientHandler, TimerHandler {
         self.request.headTimeout = proxy.times.read
         self.request.silenceTimeout = proxy.times.read
         self.request.stallTimeout = proxy.times.write
+        self.request.allowsForRoundTrips = proxy.times.isBuiltIn
     }
 
     private var isRead: Bool { ["GET", "HEAD", "OPTIONS"].contains(method) }
@@ -72,13 +73,14 @@ final class ForwardedRequest: HTTP1ClientHandler, TimerHandler {
         endpoint = next
         self.connection = connection
         isOnKeptConnection = connection.isIdle
+        if !isOnKeptConnection, proxy.times.isBuiltIn { request.connectTimeout = proxy.times.dial + proxy.directory.connectAllowance }
         connection.begin(request, self)
     }
 
     /// No member takes connections. They may be about to start, as during an upgrade.
     private func waitForMembers() {
         let now = Clock.now
-        guard began + CallQueueBound().patience > now, !proxy.directory.isHopeless(now) else {
+        guard began + CallQueueBound().patience + proxy.directory.connectAllowance > now, !proxy.directory.isHopeless(now) else {
             guard let lastFailure else {
                 proxy.metrics.lost(method, .noMember)
                 return refuse(503, "zero endpoints currently available")

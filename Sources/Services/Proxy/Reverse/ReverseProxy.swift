@@ -9,11 +9,14 @@ import EtcdPlatform
 /// thread.
 final class ReverseProxy {
     /// Times of the flags `--proxy-…`.
-    struct Times: Sendable {
+    struct Times: Sendable, Equatable {
         var dial = Interval.seconds(1)
         /// For an answer, and between its pieces; nil: any time, as long polls need it.
         var read: Interval?
         var write = Interval.seconds(5)
+
+        /// The defaults are extended on a slow link. Times that the user has changed are not.
+        var isBuiltIn: Bool { self == Times() }
     }
 
     /// Of the connections to members.

@@ -106,6 +106,7 @@ final class Tunnel: ConnectorDelegate, TimerHandler {
     func connector(_ connector: Connector, connected stream: consuming ByteStream, to address: SocketAddress) {
         target = attempts.first { $0.connector === connector }?.target
         connectedAt = server.loop.now
+        if !server.members.isInformed { server.members.tunnelAllowance = TCPStatistics(stream.descriptor)?.allowance ?? .zero }
         for attempt in attempts {
             let reason = attempt.connector.isLookingUp ? "lookup: timed out" : "connect: timed out"
             server.note(attempt.target, isReachable: attempt.target == target, reason)

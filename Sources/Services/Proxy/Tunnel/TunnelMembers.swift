@@ -11,6 +11,9 @@ final class TunnelMembers: TimerHandler {
     /// Is called when the members or their states have changed.
     var onChange: (([(record: ServiceRecord, state: MemberDirectory.State)]) -> Void)?
 
+    /// The `TCPStatistics.allowance` of the latest tunnel. It extends a search in which no connection is accepted in time.
+    var tunnelAllowance: Interval = .zero
+
     private let loop: EventLoop
     private let source: MemberSource
     private let own: OwnAddresses
@@ -21,6 +24,7 @@ final class TunnelMembers: TimerHandler {
     private var attempts: [Channel] = []
     private var found: (directory: MemberDirectory, isTLS: Bool)?
     private var timer: TimerID = .none
+    private var searchedAt: Instant = Clock.now
     private var pause: Interval = .seconds(1)
     private var hasWarned: Bool = false
 
@@ -41,6 +45,11 @@ final class TunnelMembers: TimerHandler {
     var fitMemberURLs: [TransportURL]? { found?.directory.fitMemberURLs }
     /// Each of them has answered, or failed to.
     var isSettled: Bool { found?.directory.members.allSatisfy { $0.state != .unknown } ?? false }
+
+    /// Whether the member answers later than a nearby member would.
+    func isSlow(_ record: ServiceRecord) -> Bool {
+        found?.directory.slowMembers.contains { $0.place == .tcp(host: record.target, port: record.port) } ?? false
+    }
 
     func use(_ records: [ServiceRecord]) {
         guard Set(records) != Set(given) else { return }
@@ -65,7 +74,8 @@ final class TunnelMembers: TimerHandler {
             return channel
         }
         for channel in attempts { _ = channel.nextMember() }
-        timer = loop.schedule(Clock.now + Self.attemptTime, self)
+        searchedAt = Clock.now
+        timer = loop.schedule(searchedAt + Self.attemptTime, self)
     }
 
     private func endAttempts() {
@@ -76,6 +86,8 @@ final class TunnelMembers: TimerHandler {
 
     func timerFired(_ tag: UInt64, now: Instant) {
         guard let last = attempts.last else { return search() }
+        let limit: Instant = searchedAt + Self.attemptTime + attempts.map(\.connectAllowance).reduce(tunnelAllowance, max)
+        guard limit <= now else { return timer = loop.schedule(limit, self) }
         if !hasWarned {
             logger.warn(
                 "no member answers the gateway's status checks, so clients may reach a learner or a member without a "

@@ -166,7 +166,7 @@ final class TunnelServer: EventHandler, TimerHandler {
 
     private func use(states: [(record: ServiceRecord, state: MemberDirectory.State)]) {
         targets.replace(with: states.map(\.record))
-        for (record, state) in states { targets.set(record, isFit: state.isFit) }
+        for (record, state) in states { targets.set(record, isFit: state.isFit, isSlow: members.isSlow(record)) }
         // No client tries these, so a probe finds out whether they still take connections.
         let away: Set<ServiceRecord> = Set(states.filter { $0.state == .away }.map(\.record))
         probe(Array(away.subtracting(silent)))

@@ -11,6 +11,8 @@ struct TunnelTargets {
         var isReachable = true
         /// Nil as long as the members cannot be asked.
         var isFit: Bool?
+        /// A slow member keeps its connections, but gets new ones only if no faster member is fit.
+        var isSlow: Bool = false
     }
 
     private var targets: [Target]
@@ -32,8 +34,11 @@ struct TunnelTargets {
         return true
     }
 
-    mutating func set(_ record: ServiceRecord, isFit: Bool) {
-        for index in targets.indices where targets[index].record == record { targets[index].isFit = isFit }
+    mutating func set(_ record: ServiceRecord, isFit: Bool, isSlow: Bool = false) {
+        for index in targets.indices where targets[index].record == record {
+            targets[index].isFit = isFit
+            targets[index].isSlow = isSlow
+        }
     }
 
     /// Whether a connection to this member should end: it is unfit or no longer listed, and another is known to be fit.
@@ -52,7 +57,7 @@ struct TunnelTargets {
         let left = targets.filter { !tried.contains($0.record) }
         let reachable = left.filter(\.isReachable)
         let fit: [Target] = reachable.filter { $0.isFit != false }
-        return choose(([fit, reachable].first { !$0.isEmpty } ?? left).map(\.record))
+        return choose(([fit.filter { !$0.isSlow }, fit, reachable].first { !$0.isEmpty } ?? left).map(\.record))
     }
 
     private mutating func choose(_ records: [ServiceRecord]) -> ServiceRecord? {

@@ -7,4 +7,10 @@ extension Channel {
         let wrapping = ["connection error: desc = \"", "transport: ", "Error while dialing "]
         return String(wrapping.reduce(unavailableText[prefix.upperBound...]) { $0.trimmingPrefix($1) }.prefix { $0 != "\"" })
     }
+
+    /// Whether a survey should stop waiting for a connection. An attempt continues after the dial timeout, and is awaited if the link `mayBeSlow`.
+    package func hasFailedToConnect(mayBeSlow: Bool) -> Bool {
+        guard let connectionError else { return false }
+        return !(mayBeSlow && connectionError.hasSuffix("i/o timeout"))
+    }
 }

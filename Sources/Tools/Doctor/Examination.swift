@@ -164,7 +164,8 @@ package final class Examination {
             }
         }
         wait(until: Clock.now + patience) {
-            !facts.members.isEmpty || addresses.allSatisfy { open[ObjectIdentifier($0)] == 0 || connectionError($0) != nil }
+            !facts.members.isEmpty
+                || addresses.allSatisfy { open[ObjectIdentifier($0)] == 0 || client.channel(to: $0.endpoint).hasFailedToConnect(mayBeSlow: true) }
         }
         for channel in channels { channel.close() }
     }
@@ -209,7 +210,7 @@ package final class Examination {
         routines.append(Routine(pause, causeSyncs))
         var bar = options.showsProgress ? ProgressBar("observing") : nil
         var lookAt = began + least
-        let end = lookAt + patience
+        let end = lookAt + patience + (addresses.map { client.channel(to: $0.endpoint).connectAllowance }.max() ?? .zero)
         wait(until: end) {
             bar?.update(Int((Clock.now - began).milliseconds), of: Int((lookAt - began).milliseconds)) { Diagnosis.time(Double($0) / 1000) }
             if options.visitsPeerPorts { checkPeerPorts() }
@@ -298,7 +299,8 @@ package final class Examination {
             return done(nil)
         }
         var request = HTTP1ClientRequest("GET", "/metrics")
-        (request.deadline, request.lookupTimeout) = (patience, patience)
+        request.limitSilence(to: patience)
+        request.lookupTimeout = patience
         let sent = Clock.wallNanoseconds
         http.send(request, to: [url], bodyBytesMax: 32 << 20) { result in
             switch result {

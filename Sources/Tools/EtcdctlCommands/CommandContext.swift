@@ -63,12 +63,21 @@ final class CommandContext {
         do throws(ClientError) {
             let client = try EtcdClient(configuration)
             client.timeout = commandTimeout
+            allowTimeForLogin(client)
             logAttempts(of: client, logName)
             made = client
             return client
         } catch {
             throw ExitError(ExitError.Status.badConnection, error.description)
         }
+    }
+
+    /// etcd's tool connects and logs in within --dial-timeout, before --command-timeout starts. Here both are part of the first call, so that
+    /// call gets both times while it makes progress.
+    private func allowTimeForLogin(_ client: EtcdClient) {
+        guard !client.configuration.user.isEmpty, invocation.isGiven("dial-timeout"), commandTimeout > 0 else { return }
+        client.timeout = commandTimeout + max(0, client.configuration.dialTimeout)
+        client.silenceMax = invocation.duration("command-timeout")
     }
 
     /// What the flags say about connections to any cluster.
@@ -204,7 +213,7 @@ final class CommandContext {
 extension EtcdClient {
     /// For work that may take any time: from now on the timeout counts only while no member is reached.
     func waitWhileMemberLives() {
-        reachTimeout = timeout ?? reachTimeout
+        reachTimeout = silenceMax.take()?.seconds ?? timeout ?? reachTimeout
         timeout = nil
     }
 }

@@ -35,7 +35,7 @@ final class ClusterSurvey {
     /// That of the first member list.
     private var clusterID: UInt64?
 
-    /// How long each answer may take, unless `--command-timeout` is given.
+    /// How long each call may be without progress, unless `--command-timeout` is given.
     private static let usualPatience = Interval.seconds(2)
     /// How often, for each member, an address is asked that may be a proxy's.
     private static let callsPerMember = 4
@@ -45,7 +45,7 @@ final class ClusterSurvey {
         // The result names each failure once.
         if !context.bool("debug") { client.channel.onAttemptFailed = nil }
         let patience = context.hasOwnTimeout ? context.invocation.duration("command-timeout") : usualPatience
-        client.timeout = patience.seconds
+        client.timeout = context.hasOwnTimeout ? patience.seconds : nil
         return ClusterHealth(try ClusterSurvey(client, context.endpoints, patience).run())
     }
 
@@ -60,7 +60,7 @@ final class ClusterSurvey {
             askMembers(endpoint, linearizable: false)
             ask(endpoint, times: 1)
         }
-        while addresses.contains(where: { $0.value.isAwaited && connectionError($0.key) == nil }) { client.loop.turn() }
+        while addresses.contains(where: { $0.value.isAwaited && !hasFailedToConnect($0.key) }) { client.loop.turn() }
         let ids = Set(given.compactMap { addresses[$0]?.header?.clusterID })
         guard ids.count < 2 else {
             throw .arguments("the endpoints belong to different clusters: \(ids.ordered().map { GoText.hex($0) }.joined(separator: ", "))")
@@ -133,7 +133,7 @@ final class ClusterSurvey {
                 addresses[endpoint]?.fencing = status.message
             }
         }
-        channel.unary(method, request.encoded(), deadline: client.deadline) { [self] outcome in
+        channel.unary(method, request.encoded(), deadline: client.deadline, silenceMax: patience) { [self] outcome in
             if let position = addresses[endpoint]?.openCalls.firstIndex(of: method) { addresses[endpoint]?.openCalls.remove(at: position) }
             switch outcome {
             case .success(let bytes):
@@ -156,6 +156,11 @@ final class ClusterSurvey {
 
     /// Why the last attempt to connect has failed. Calls would wait for the next attempt; the survey does not.
     private func connectionError(_ endpoint: Endpoint) -> String? { client.channel(to: endpoint).connectionError }
+
+    private func hasFailedToConnect(_ endpoint: Endpoint) -> Bool {
+        let mayBeSlow: Bool = clusterID == nil || given.contains { client.channel(to: $0).allowance > .zero }
+        return client.channel(to: endpoint).hasFailedToConnect(mayBeSlow: mayBeSlow)
+    }
 
     /// Why a member has given no status at its address.
     private func failure(_ endpoint: Endpoint) -> String {

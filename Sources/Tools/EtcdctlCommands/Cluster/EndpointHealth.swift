@@ -46,14 +46,14 @@ enum EndpointHealth {
             let channel = client.channel(to: endpoint)
             // A linearizable read of any key needs a quorum.
             let request = Etcdserverpb.RangeRequest.with { $0.key = Array("health".utf8) }
-            channel.unary(.range, request.encoded(), deadline: deadline) { outcome in
+            channel.unary(.range, request.encoded(), deadline: deadline, silenceMax: client.silenceMax) { outcome in
                 let took = (Clock.now - begun).text
                 if case .failure(let status) = outcome, status.code != GRPCCode.permissionDenied {
                     rows.append(Row(endpoint: endpoint.text, took: took, error: ClientError(status: status).description))
                     return
                 }
                 let list = Etcdserverpb.AlarmRequest.with { $0.action = .get }
-                channel.unary(.alarm, list.encoded(), deadline: deadline, repeatable: true) { outcome in
+                channel.unary(.alarm, list.encoded(), deadline: deadline, silenceMax: client.silenceMax, repeatable: true) { outcome in
                     rows.append(Row(endpoint: endpoint.text, took: took, error: alarms(outcome)))
                 }
             }

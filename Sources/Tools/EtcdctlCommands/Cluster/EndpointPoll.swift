@@ -34,14 +34,14 @@ enum EndpointPoll {
             // A failure here is an answer, and not worth a warning.
             channel.onAttemptFailed = nil
             calls.append(
-                channel.unary(.status, Etcdserverpb.StatusRequest().encoded(), deadline: deadline) { outcome in
+                channel.unary(.status, Etcdserverpb.StatusRequest().encoded(), deadline: deadline, silenceMax: client.silenceMax) { outcome in
                     open -= 1
                     do throws(ClientError) { answers[index].status = try Etcdserverpb.StatusResponse(answer: outcome) } catch {
                         answers[index].failure = error
                     }
                 })
             calls.append(
-                channel.unary(.range, read.encoded(), deadline: deadline) { outcome in
+                channel.unary(.range, read.encoded(), deadline: deadline, silenceMax: client.silenceMax) { outcome in
                     open -= 1
                     // Permissions are checked behind the read barrier.
                     guard case .failure(let status) = outcome, status.code != GRPCCode.permissionDenied else {
@@ -54,7 +54,7 @@ enum EndpointPoll {
         }
         while open > 0, Clock.now < deadline {
             if answers.contains(where: isEnough) { deadline = min(deadline, Clock.now + grace) }
-            client.loop.turn(until: deadline)
+            client.loop.turn(until: deadline == .distantFuture ? nil : deadline)
         }
         for call in calls { call.cancel() }
         for endpoint in endpoints { client.channel(to: endpoint).onAttemptFailed = client.channel.onAttemptFailed }

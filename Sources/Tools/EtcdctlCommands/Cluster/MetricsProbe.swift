@@ -16,7 +16,7 @@ final class MetricsProbe: HTTP1ClientHandler {
         let context = HTTP1ClientContext(loop, dialer: dialer)
         let connection = HTTP1ClientConnection(context, url: url)
         var request = HTTP1ClientRequest("GET", "/metrics")
-        request.deadline = .seconds(10)
+        request.limitSilence(to: .seconds(10))
         connection.begin(request, probe)
         while probe.outcome == nil { loop.turn() }
         connection.close()

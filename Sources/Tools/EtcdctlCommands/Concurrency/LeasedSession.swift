@@ -23,7 +23,9 @@ final class LeasedSession {
     init(_ client: EtcdClient, seconds: Int64) throws(ExitError) {
         self.client = client
         let begun = Clock.now
-        lease = try attempt { () throws(ClientError) in try client.grantLease(seconds: seconds) }
+        lease = try attempt { () throws(ClientError) in
+            try client.limitingSilence { () throws(ClientError) in try client.grantLease(seconds: seconds) }
+        }
         try catchSignals()
         keeper = LeaseKeeper(client.channel, lease: lease, lasting: .seconds(seconds) - (Clock.now - begun)) { [weak self] outcome in
             switch outcome {
@@ -108,7 +110,7 @@ final class LeasedSession {
         keeper = nil
         held?.cancel()
         guard !isExpired else { return true }
-        do throws(ClientError) { try client.revokeLease(lease) } catch {
+        do throws(ClientError) { try client.limitingSilence { () throws(ClientError) in _ = try client.revokeLease(lease) } } catch {
             if !error.isLeaseNotFound { Terminal.error("the key stays until its lease ends: \(error)\n") }
             return error.isLeaseNotFound
         }

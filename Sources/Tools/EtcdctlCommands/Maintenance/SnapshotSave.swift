@@ -29,10 +29,14 @@ enum SnapshotSave {
             context.printsData = place.isStandardOutput
             let client = try context.client()
             if context.endpoints.count > 1 {
-                let answers = EndpointPoll.ask(context.endpoints, client, isEnough: SnapshotChoice.isHealthy)
+                let answers = client.limitingSilence(if: !context.hasOwnTimeout) {
+                    EndpointPoll.ask(context.endpoints, client, isEnough: SnapshotChoice.isHealthy)
+                }
                 client.channel.setEndpoints([try SnapshotChoice.best(of: answers)])
             }
-            do throws(SnapshotSink.Failure) { try save(to: place, client, context) } catch {
+            do throws(SnapshotSink.Failure) {
+                try client.limitingSilence(if: !context.hasOwnTimeout) { () throws(SnapshotSink.Failure) in try save(to: place, client, context) }
+            } catch {
                 throw ExitError(ExitError.Status.interrupted, error.text)
             }
             context.logger.info("saved", ["path": .string(name)])

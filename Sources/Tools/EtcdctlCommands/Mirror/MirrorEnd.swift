@@ -13,6 +13,8 @@ final class MirrorEnd {
     private let progress: MirrorProgress
     /// Until then a request that seemed to fail may still be carried out.
     private var doubtUntil: Instant?
+    /// Grows for a cluster whose commits take longer than the command timeout.
+    private var silenceMax: GrowingLimit
 
     /// Longer than a member waits for a request: five seconds and two election timeouts.
     private static let doubtMax = Interval.seconds(10)
@@ -21,18 +23,21 @@ final class MirrorEnd {
         self.name = name
         self.client = client
         self.progress = progress
+        silenceMax = GrowingLimit(client.patience ?? .zero)
     }
 
     func ask<R>(_ question: (EtcdClient) throws(ClientError) -> R) throws(ClientError) -> R {
         var isWaiting = false
         while true {
+            client.silenceMax = client.timeout == nil ? nil : silenceMax.value(now: Clock.now)
             do throws(ClientError) {
-                let answer = try question(client)
+                let answer = try client.limitingSilence { () throws(ClientError) in try question(client) }
                 isKnown = true
                 if isWaiting { Self.say("the \(name) answers again") }
                 return answer
             } catch {
                 guard isKnown, Self.mayPass(error) else { throw error }
+                if error.isTimeout { silenceMax.noteExpiry(now: Clock.now) }
                 if error.mayHaveRun { doubtUntil = Clock.now + Self.doubtMax }
                 if !isWaiting { Self.say("the \(name) does not answer, and is asked again: \(error)") }
                 isWaiting = true

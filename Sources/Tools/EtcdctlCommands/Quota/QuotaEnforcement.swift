@@ -1,4 +1,5 @@
 import CommandLine
+import Doctor
 import EtcdBase
 import EtcdClientCore
 import EtcdPlatform
@@ -17,7 +18,9 @@ enum QuotaEnforcement {
         // A proxy with --advertise-client-url lists itself, without a header.
         guard list.header != nil else { return ["the members behind this proxy cannot be asked; \(effect), and \(namespaceHint)"] }
         let members = list.members
-        let answers = ask(members, client, patience: context.hasOwnTimeout ? context.invocation.duration("command-timeout") : usualPatience)
+        let patience: Interval =
+            context.hasOwnTimeout ? context.invocation.duration("command-timeout") : usualPatience + client.channel.connectAllowance
+        let answers = ask(members, client, patience: patience)
         func names(_ members: [Etcdserverpb.Member]) -> String {
             members.map { $0.name.isEmpty ? GoText.hex($0.id) : GoText.quote($0.name) }.joined(separator: ", ")
         }
@@ -54,15 +57,12 @@ enum QuotaEnforcement {
                 open.append((member.id, endpoint, call))
             }
         }
-        func isAwaited(_ endpoint: Endpoint) -> Bool { !ended.contains(endpoint) && !hasFailedToConnect(client.channel(to: endpoint)) }
+        func isAwaited(_ endpoint: Endpoint) -> Bool {
+            !ended.contains(endpoint) && !client.channel(to: endpoint).hasFailedToConnect(mayBeSlow: client.channel.allowance > .zero)
+        }
         while open.contains(where: { answers[$0.member] == nil && isAwaited($0.endpoint) }) { client.loop.turn() }
         for question in open where !ended.contains(question.endpoint) { question.call.cancel() }
         return answers
-    }
-
-    /// Its call would wait for the next attempt.
-    private static func hasFailedToConnect(_ channel: Channel) -> Bool {
-        !channel.hasMember && channel.unavailableText.firstRange(of: "last connection error: ") != nil
     }
 
     private static func isMissing(_ key: [UInt8], at endpoint: Endpoint, _ client: EtcdClient) -> Bool {

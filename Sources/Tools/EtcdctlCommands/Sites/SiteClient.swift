@@ -116,9 +116,18 @@ final class SiteClient {
     /// A member of another site has answered, and names a leader.
     func mayBeLed(besides site: String) -> Bool { found.values.contains { member($0.state.id).site != site && $0.state.leader != 0 } }
 
+    /// The time that a slow link adds to a poll. The nearest endpoint determines it, so that a distant site does not delay a takeover.
+    private var allowance: Interval {
+        given.map { client.channel(to: $0) }.filter { $0.hasMember || $0.isHandshaking }.map(\.connectAllowance).min() ?? .zero
+    }
+
     /// Asks all members at once for their state. Throws if none answers.
     func poll(within timeout: Interval = pollTimeout, until isEnough: () -> Bool = { false }) throws(ExitError) {
-        let deadline: Instant = Clock.now + timeout
+        let start: Instant = Clock.now
+        // No round trip is known before the first connection, which may take as long as --dial-timeout allows.
+        var deadline: Instant {
+            start + (members.isEmpty ? max(timeout, min(client.configuration.limits.dialTimeout, patience)) : timeout) + allowance
+        }
         var (calls, outcomes): ([Endpoint: UnaryCall], [Endpoint: Result<Bytes, GRPCStatus>]) = ([:], [:])
         var (failures, clusterID): ([Endpoint: ClientError], UInt64?) = ([:], nil)
         var done: Set<Endpoint> = []
@@ -127,7 +136,7 @@ final class SiteClient {
         while !isEnough(), Clock.now < deadline {
             for endpoint in given + members.flatMap(\.clientURLs).map({ Endpoint($0) }) where calls[endpoint] == nil {
                 let request: Bytes = signed(Sitepb.SiteRequest()).encoded()
-                calls[endpoint] = client.channel(to: endpoint).unary(.siteState, request, deadline: deadline) { outcomes[endpoint] = $0 }
+                calls[endpoint] = client.channel(to: endpoint).unary(.siteState, request, deadline: .distantFuture) { outcomes[endpoint] = $0 }
             }
             guard calls.keys.contains(where: { !done.contains($0) && client.channel(to: $0).connectionError == nil }) else { break }
             if outcomes.isEmpty { client.loop.turn(until: min(deadline, Clock.now + .milliseconds(50))) }

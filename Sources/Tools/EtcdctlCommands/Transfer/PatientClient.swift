@@ -10,6 +10,7 @@ import EtcdWire
 final class PatientClient {
     let client: EtcdClient
     private let patience: Interval
+    private let hasOwnTimeout: Bool
     private var hasAnswered = false
     /// The signal by which the user has asked the command to stop. No failure is waited out after it.
     var signal: Int32?
@@ -18,6 +19,7 @@ final class PatientClient {
         client = try context.client()
         // Refusals are expected here, and those that count are explained.
         if !context.bool("debug") { client.channel.onAttemptFailed = nil }
+        hasOwnTimeout = context.hasOwnTimeout
         patience = .seconds(Int64(max(30, min(context.commandTimeout, 3600) * 3)))
     }
 
@@ -26,7 +28,7 @@ final class PatientClient {
         let began = Clock.now
         while true {
             do throws(ClientError) {
-                let answer = try question(client)
+                let answer = try askOnce(question)
                 hasAnswered = true
                 return answer
             } catch {
@@ -34,6 +36,11 @@ final class PatientClient {
                 try pause(after: error, since: began)
             }
         }
+    }
+
+    /// Makes one attempt. Pages and batches are large, so the default timeout applies only to silence.
+    func askOnce<Answer>(_ question: (EtcdClient) throws(ClientError) -> Answer) throws(ClientError) -> Answer {
+        try client.limitingSilence(if: !hasOwnTimeout) { () throws(ClientError) in try question(client) }
     }
 
     /// Waits a moment, or throws the error if the attempts have gone on for too long.

@@ -83,7 +83,9 @@ final class PlanWriter {
     /// Returns the changes that are still to be written.
     private func attempt(_ batch: [Change], since began: Instant) throws(ClientError) -> [Change] {
         let revision: Int64?
-        do throws(ClientError) { revision = try send(batch) } catch { return try recover(from: error, batch, since: began) }
+        do throws(ClientError) { revision = try cluster.askOnce { _ throws(ClientError) in try send(batch) } } catch {
+            return try recover(from: error, batch, since: began)
+        }
         guard let revision else { return try stillOpen(batch) }
         revisionBefore = revisionBefore ?? revision - 1
         written += batch.count
@@ -107,6 +109,8 @@ final class PlanWriter {
             return left
         } else {
             guard PatientClient.mayPass(error) else { throw error }
+            let isLinkTooSlow: Bool = error.isTimeout && cluster.client.channel.allowance > .zero
+            if isLinkTooSlow { bytesMax = max(bytesMax / 8, min(bytesMax, 16 << 10)) }
             if error.mayHaveRun { revisionBefore = revisionBefore ?? plan.revision }
             try cluster.pause(after: error, since: began)
             try plan.checkSameCluster()

@@ -51,7 +51,8 @@ final class ClusterCalls: GRPCService {
         let (request, caller) = (Bytes(copying: message), caller(method == .authenticate ? nil : metadata.token))
         let isSlow = [.compact, .defragment, .hash, .hashKV].contains(method)
         var isOver = false
-        let call = caller.channel.unary(method, request, deadline: metadata.deadline ?? (isSlow ? .distantFuture : client.deadline)) {
+        let silenceMax: Interval? = isSlow || metadata.deadline != nil ? nil : client.patience
+        let call = caller.channel.unary(method, request, deadline: metadata.deadline ?? .distantFuture, silenceMax: silenceMax) {
             [self] outcome in
             (isOver, calls[stream]) = (true, nil)
             switch outcome {

@@ -8,7 +8,8 @@ import EtcdWire
 struct SnapshotSource {
     let configuration: ClientConfiguration
     let logger: Logger
-    private static let answerTime = 5.0
+    /// How long a call may be without progress.
+    private static let silenceMax: Interval = .seconds(5)
 
     /// The seconds for which a member may be silent while it reads so many bytes, if need be from a slow disk. The last one that can be asked gets longer.
     private static func patience(bytes: Int64, isLast: Bool) -> Double { max(15 + Double(bytes) / 50e6, isLast ? 600 : 0) }
@@ -35,7 +36,8 @@ struct SnapshotSource {
         guard configuration.endpoints.count > 1, let client = try? EtcdClient(configuration) else { return configuration.endpoints }
         defer { client.close() }
         var histories: KnownHistories = KnownHistories()
-        for endpoint in configuration.endpoints { histories[endpoint.text] = Self.history(at: endpoint, client) }
+        let told: [Endpoint: Etcdserverpb.StatusResponse] = Self.histories(at: configuration.endpoints, client)
+        for endpoint in configuration.endpoints { histories[endpoint.text] = told[endpoint] }
         let ranks: [Int?] = configuration.endpoints.map { (endpoint: Endpoint) -> Int? in
             if histories.isOutdated(endpoint.text) { return nil }
             guard let status = histories[endpoint.text], status.leader != 0, !status.isLearner else { return 2 }
@@ -44,19 +46,27 @@ struct SnapshotSource {
         return [0, 1, 2].flatMap { rank in zip(configuration.endpoints, ranks).filter { $0.1 == rank }.map(\.0) }
     }
 
-    /// The status that has the member's lineage; nil if it gives none.
-    static func history(at endpoint: Endpoint, _ client: EtcdClient) -> Etcdserverpb.StatusResponse? {
-        var outcome: Result<Bytes, GRPCStatus>?
-        let deadline: Instant = Clock.now + .seconds(2)
-        _ = client.channel(to: endpoint).unary(.status, TrackedCall.statusRequest, deadline: deadline) { outcome = $0 }
-        while outcome == nil, Clock.now < deadline { client.loop.turn(until: deadline) }
-        return outcome.flatMap { try? Etcdserverpb.StatusResponse(answer: $0) }
+    /// Asks the members concurrently for the status that has their lineage. A silent member is awaited only briefly once another has answered.
+    private static func histories(at endpoints: [Endpoint], _ client: EtcdClient) -> [Endpoint: Etcdserverpb.StatusResponse] {
+        var answers: [Endpoint: Etcdserverpb.StatusResponse] = [:]
+        var openCalls: Int = endpoints.count
+        let began: Instant = Clock.now
+        for endpoint in endpoints {
+            client.channel(to: endpoint).unary(.status, TrackedCall.statusRequest, deadline: .distantFuture, silenceMax: silenceMax) { outcome in
+                openCalls -= 1
+                answers[endpoint] = try? Etcdserverpb.StatusResponse(answer: outcome)
+            }
+        }
+        while openCalls > 0, answers.isEmpty { client.loop.turn() }
+        var limit: Instant { began + .seconds(2) + (endpoints.map { client.channel(to: $0).connectAllowance }.max() ?? .zero) }
+        while openCalls > 0, Clock.now < limit { client.loop.turn(until: limit) }
+        return answers
     }
 
     /// Throws if the member, which is at `revision`, belongs to a site that was taken over before the `last` backup.
     func refuseOldSite(_ member: Endpoint, at revision: Int64, after last: Backup?) throws(BackupFailure) {
         guard let last, revision < last.revision else { return }
-        let told: Etcdserverpb.StatusResponse? = try with(member) { client throws(ClientError) in Self.history(at: member, client) }
+        let told: Etcdserverpb.StatusResponse? = try with(member) { client throws(ClientError) in Self.histories(at: [member], client)[member] }
         if told?.isSuperseded(at: revision, byBackupOf: last.revision, seconds: last.seconds) == true { throw Self.outdated(member) }
     }
 
@@ -124,7 +134,7 @@ struct SnapshotSource {
             guard present.clusterID == cluster.rawValue else {
                 throw ClientError(code: GRPCCode.failedPrecondition, message: "it belongs to another cluster, \(ClusterID(present.clusterID).hex)")
             }
-            client.timeout = seconds
+            client.silenceMax = .milliseconds(Int64(seconds * 1000))
             do throws(ClientError) {
                 // For the revision of a compaction, a member has the hash of what was there before it. With 0 it computes that of what is there now.
                 if present.revision == revision {
@@ -145,7 +155,8 @@ struct SnapshotSource {
         do throws(ClientError) {
             let client = try EtcdClient(configuration)
             defer { client.close() }
-            client.timeout = Self.answerTime
+            client.timeout = nil
+            client.silenceMax = Self.silenceMax
             return try body(client)
         } catch { throw Self.explained(error, endpoint, user: configuration.user) }
     }

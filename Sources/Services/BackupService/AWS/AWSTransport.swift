@@ -33,6 +33,7 @@ final class AWSTransport {
         request.host = address.hostField
         request.headTimeout = .seconds(120)
         request.silenceTimeout = .seconds(60)
+        request.allowsForRoundTrips = true
         let exchange = try BackupFailure.reporting { () throws(FileError) in try S3Exchange(upload, target: target) }
         exchange.run(request, context, address.server)
         if let failure = exchange.fileFailure { throw BackupFailure(failure) }

@@ -30,6 +30,7 @@ final class RecorderSession: WatchReceiver {
     private let endpoint: Endpoint
     private let queue: ChangeQueue
     private var client: EtcdClient?
+    private var watcher: WatchCall.Watcher?
     private var recording: Recording?
     private var end: End?
     private var isEstablished = false
@@ -65,7 +66,10 @@ final class RecorderSession: WatchReceiver {
         var configuration = source
         configuration.endpoints = [endpoint]
         do throws(ClientError) { client = try EtcdClient(configuration) } catch { return failure(error) }
-        defer { client.take()?.close() }
+        defer {
+            watcher = nil
+            client.take()?.close()
+        }
         do throws(End) {
             let told: Result<Bytes, ClientError> = try ask(.status, TrackedCall.statusRequest)
             if case .failure(let error) = told, error.message == Etcdserverpb.StatusResponse.fenced { histories[endpoint.text] = nil }
@@ -112,22 +116,35 @@ final class RecorderSession: WatchReceiver {
     /// come too late for the next compaction. A question that `isSlow` proves no silence.
     private func ask(_ method: GRPCMethod, _ request: Bytes, isSlow: Bool = false) throws(End) -> Result<Bytes, ClientError> {
         var outcome: Result<Bytes, ClientError>?
-        let (deadline, doubt) = (Clock.now + .seconds(isSlow ? 20 : 5), Clock.now + Self.answerPatience)
-        var (hasAskedOthers, limit) = (isSlow, Instant.distantFuture)
-        _ = client?.channel.unary(method, request, deadline: deadline) { outcome = $0.mapError { ClientError(status: $0) } }
+        let silenceMax: Interval = .seconds(isSlow ? 20 : 5)
+        let sentAt: Instant = Clock.now
+        var hasAskedOthers: Bool = isSlow
+        var otherAnsweredAt: Instant = .distantFuture
+        _ = client?.channel.unary(method, request, deadline: .distantFuture, silenceMax: silenceMax) {
+            outcome = $0.mapError { ClientError(status: $0) }
+        }
         while true {
             if let outcome { return outcome }
-            guard Clock.now < limit else { throw .failed(BackupFailure(.cluster, "\(endpoint) does not answer, while other members do")) }
-            if !hasAskedOthers, Clock.now >= doubt {
+            guard !isSilent(for: Self.answerPatience, since: otherAnsweredAt) else {
+                throw .failed(BackupFailure(.cluster, "\(endpoint) does not answer, while other members do"))
+            }
+            if !hasAskedOthers, isSilent(for: Self.answerPatience, since: sentAt) {
                 hasAskedOthers = true
                 for other in source.endpoints where other != endpoint {
-                    _ = client?.channel(to: other).unary(.range, Self.read(at: 0), deadline: deadline) { answer in
-                        if case .success = answer { limit = min(limit, Clock.now + Self.answerPatience) }
+                    _ = client?.channel(to: other).unary(.range, Self.read(at: 0), deadline: .distantFuture, silenceMax: silenceMax) { answer in
+                        if case .success = answer { otherAnsweredAt = min(otherAnsweredAt, Clock.now) }
                     }
                 }
             }
             try turn()
         }
+    }
+
+    /// Allows for the link's round trips, and for a large event that is still arriving.
+    private func isSilent(for patience: Interval, since start: Instant) -> Bool {
+        guard Clock.now >= start + patience, let channel = client?.channel else { return false }
+        let allowance: Interval = channel.hasMember ? channel.allowance : channel.connectAllowance
+        return Clock.now >= max(start, watcher?.progressAt() ?? start) + patience + allowance
     }
 
     private func result<Response: WireMessage>(_ outcome: Result<Bytes, ClientError>) throws(End) -> Response {
@@ -145,7 +162,7 @@ final class RecorderSession: WatchReceiver {
     /// Leaves a member whose history another one has replaced. All are asked every few seconds, and nobody waits for their answers.
     private func compareHistories() throws(End) {
         if source.endpoints.count > 1, nextSurvey <= Clock.now {
-            nextSurvey = Clock.now + .seconds(3)
+            nextSurvey = Clock.now + .seconds(3) + (client?.channel.connectAllowance ?? .zero)
             for other in source.endpoints {
                 _ = client?.channel(to: other).unary(.status, TrackedCall.statusRequest, deadline: nextSurvey) { [weak self] outcome in
                     if let told = try? Etcdserverpb.StatusResponse(answer: outcome) { self?.histories[other.text] = told }
@@ -186,7 +203,7 @@ final class RecorderSession: WatchReceiver {
             lastEvent = Clock.now
         }
         confirm(recording)
-        guard Clock.now - lastEvent > Self.silenceMax else { return }
+        guard isSilent(for: Self.silenceMax, since: lastEvent) else { return }
         if isComparing, isEstablished, header.revision == recorded.last { throw .gap("revision \(recorded.last) is another now: it was restored") }
         throw .failed(BackupFailure(.cluster, "\(endpoint) has changes, and does not send them"))
     }
@@ -237,7 +254,7 @@ final class RecorderSession: WatchReceiver {
         options.revision = revision
         guard let probe = client?.watch(.key([0]), options) else { return }
         defer { probe.cancel() }
-        let limit = Clock.now + .seconds(2)
+        let limit = Clock.now + .seconds(2) + (client?.channel.allowance ?? .zero)
         while Clock.now < limit {
             do throws(ClientError) { _ = try probe.next(within: 0) } catch {
                 return recording.note(compaction: error.watchCanceled?.compactRevision ?? 0)
@@ -257,7 +274,7 @@ final class RecorderSession: WatchReceiver {
         while leaseCalls < Self.leaseCallsMax, let id = unaskedLeases.popLast() {
             leaseCalls += 1
             let request = Etcdserverpb.LeaseTimeToLiveRequest.with { $0.id = id }.encoded()
-            _ = client?.channel.unary(.leaseTimeToLive, request, deadline: Clock.now + .seconds(10)) { [self] outcome in
+            _ = client?.channel.unary(.leaseTimeToLive, request, deadline: .distantFuture, silenceMax: .seconds(10)) { [self] outcome in
                 leaseCalls -= 1
                 guard end == nil else { return }
                 do throws(ClientError) {
@@ -276,7 +293,7 @@ final class RecorderSession: WatchReceiver {
         // No fragments: a Go member takes time for them that grows with the square of the events, and so minutes for a large deletion.
         options.revision = recording.file.last
         (isComparing, unaskedLeases) = (HistoryCheck.hasPuts(recording.file.fingerprint), Array(recording.openLeases.keys))
-        _ = client?.watchStream.watch(options.request(.all), self)
+        watcher = client?.watchStream.watch(options.request(.all), self)
     }
 
     func established() {

@@ -95,7 +95,9 @@ package final class HTTP1ClientConnection: ConnectorDelegate, EventHandler, Time
         response = HTTP1ClientResponseReader(context.limits)
         if case .new = state {
             let timeout: Interval = request.connectTimeout ?? context.limits.connectTimeout
-            do { (connector, forwarder) = try context.route(to: url, timeout: timeout) } catch { return fail(HTTP1ClientFailure(.connect, "\(error)")) }
+            do { (connector, forwarder) = try context.route(to: url, timeout: timeout) } catch {
+                return fail(HTTP1ClientFailure(.connect, "\(error)"))
+            }
         }
         encodeHead()
         switch request.body {
@@ -311,6 +313,12 @@ package final class HTTP1ClientConnection: ConnectorDelegate, EventHandler, Time
     }
 
     // MARK: Time
+
+    func isReceiving(within patience: Interval) -> Bool {
+        guard case .exchange = state, !response.awaitsHead, let statistics = TCPStatistics(stream?.descriptor ?? -1) else { return false }
+        progress.update(statistics, now: Clock.now)
+        return Clock.now < max(lastReadAt, progress.arrivedAt) + patience + statistics.allowance
+    }
 
     private func arm() {
         let next = nextDeadline.at

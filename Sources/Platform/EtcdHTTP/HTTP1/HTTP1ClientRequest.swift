@@ -44,7 +44,6 @@ package struct HTTP1ClientRequest: Sendable {
     /// Makes the exchange fail after `patience` without progress. Use this instead of `deadline` for a limit that the user cannot change.
     /// `total` ends an exchange with a server that trickles bytes.
     package mutating func limitSilence(to patience: Interval, total: Interval = .seconds(300)) {
-        connectTimeout = patience
         headTimeout = patience
         silenceTimeout = patience
         stallTimeout = patience

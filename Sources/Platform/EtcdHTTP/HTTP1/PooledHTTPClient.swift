@@ -56,6 +56,9 @@ package final class PooledHTTPClient {
         return result ?? .failure(HTTP1ClientFailure(.connect, "no answer"))
     }
 
+    /// Whether some response's body has advanced within `patience` and the link's allowance.
+    package func isReceiving(within patience: Interval) -> Bool { running.values.contains { $0.connection?.isReceiving(within: patience) == true } }
+
     /// Drops kept connections to a member's former URLs.
     package func forget(_ urls: [TransportURL]) {
         for url in urls { for connection in idle.removeValue(forKey: url) ?? [] { connection.close() } }

@@ -73,6 +73,9 @@ final class HTTPKeySource: KeySource {
         read(paths, attempt: 1, previous: nil) { [self, number = readCount] outcome in reads.removeValue(forKey: number)?.done(outcome) }
     }
 
+    /// Whether a read has received a part of its response within `patience`.
+    func isReceiving(within patience: Interval) -> Bool { client.isReceiving(within: patience) }
+
     /// They may be waiting for a node that hangs.
     private func restartReads() {
         let open: [(paths: [KeysPath], done: Done)] = reads.ordered { $0.key < $1.key }.map(\.value)
@@ -145,7 +148,7 @@ final class HTTPKeySource: KeySource {
         done(.success(reading))
     }
 
-    /// Without a `position`, to the node that has answered last.
+    /// Without a `position`, to the node that has answered last. `limit` applies to silence.
     func send(_ call: KeysCall, to position: Int? = nil, by client: PooledHTTPClient, limit: Interval, _ done: @escaping PooledHTTPClient.Done) {
         let node = nodes[position ?? preferred]
         var request = HTTP1ClientRequest("GET", call.target(at: node), headers: [("Accept", "application/json")])
@@ -154,7 +157,8 @@ final class HTTPKeySource: KeySource {
             Base64.encode(Array("\(settings.user):\(settings.password)".utf8), into: &text)
             request.headers.append(("Authorization", "Basic " + String(decoding: text.span.array, as: UTF8.self)))
         }
-        request.deadline = limit
+        request.limitSilence(to: limit, total: max(limit, settings.requestTimeout))
+        request.connectTimeout = min(limit, settings.dialTimeout)
         // A kept connection may have been closed. After a timeout, a second attempt would double the limit.
         client.send(request, to: [node.server], bodyBytesMax: 64 << 20, isRepeatable: false) { [request, unowned client] answer in
             guard case .failure(let failure) = answer, failure.kind == .closed else { return done(answer) }

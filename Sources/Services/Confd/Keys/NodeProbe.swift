@@ -12,6 +12,8 @@ final class NodeProbe {
     private let found: (Int) -> Void
     /// The node that has not answered yet.
     private var awaited: Int?
+    /// When that node was asked.
+    private var askedAt: Instant = Clock.now
 
     /// A node that hangs is left within twice this time.
     private static let pause = Interval.milliseconds(750)
@@ -35,10 +37,16 @@ final class NodeProbe {
             let node = source.preferred
             guard awaited == node else {
                 awaited = node
+                askedAt = Clock.now
                 return ask(node) { [self] _ in if awaited == node { awaited = nil } }
             }
+            // On a thin link the probe waits behind the node's own data.
+            guard !source.isReceiving(within: Self.pause) else { return }
             for other in source.nodes.indices where other != node {
-                ask(other) { [self] answer in if case .success = answer, awaited == node, source.preferred == node { found(other) } }
+                ask(other) { [self, overdueSince = askedAt] answer in
+                    let isStillAwaited: Bool = awaited == node && askedAt == overdueSince && source.preferred == node
+                    if case .success = answer, isStillAwaited { found(other) }
+                }
             }
         }
     }

@@ -37,13 +37,13 @@ final class V3KeySource: KeySource {
         read(paths, patience: min(.seconds(2), settings.dialTimeout), deadline: Clock.now + settings.requestTimeout, done)
     }
 
-    /// After `patience` it begins again, which takes it to another member than one that hangs.
+    /// After `patience` without progress it begins again, which takes it to another member than one that hangs.
     private func read(_ paths: [KeysPath], patience: Interval, deadline: Instant, _ done: @escaping Done) {
         let began = Clock.now
         unreachableSince = channel.hasMember ? nil : unreachableSince ?? began
-        let giveUp = unreachableSince.map { $0 + settings.dialTimeout } ?? deadline
+        let giveUp = unreachableSince.map { $0 + settings.dialTimeout + channel.connectAllowance } ?? deadline
         guard began < min(giveUp, deadline) else { return done(.failure(failure(channel.hasMember ? "no answer in time" : channel.unavailableText))) }
-        collect(paths[...], into: KeysReading(), deadline: min(began + patience, giveUp, deadline)) { [self] outcome in
+        collect(paths[...], into: KeysReading(), deadline: deadline, silenceMax: min(patience, giveUp - began)) { [self] outcome in
             switch outcome {
             case .success(let reading):
                 unreachableSince = nil
@@ -57,21 +57,22 @@ final class V3KeySource: KeySource {
 
     /// The first transaction gives the revision for the others.
     private func collect(
-        _ paths: ArraySlice<KeysPath>, into reading: KeysReading, deadline: Instant, _ done: @escaping (Result<KeysReading, ClientError>) -> Void
+        _ paths: ArraySlice<KeysPath>, into reading: KeysReading, deadline: Instant, silenceMax: Interval,
+        _ done: @escaping (Result<KeysReading, ClientError>) -> Void
     ) {
         guard !paths.isEmpty else { return done(.success(reading)) }
         let batch = paths.prefix(rangesMax)
         var options = GetOptions()
         options.revision = reading.revision
         let request = Etcdserverpb.TxnRequest.with { $0.success = batch.map { Operation.get($0.range, options).message } }
-        channel.unary(.txn, request.encoded(), deadline: deadline, repeatable: true) { [self] outcome in
+        channel.unary(.txn, request.encoded(), deadline: deadline, silenceMax: silenceMax, repeatable: true) { [self] outcome in
             do throws(ClientError) {
                 let more = Self.adding(try Etcdserverpb.TxnResponse(answer: outcome), for: batch, to: reading)
-                collect(paths[batch.endIndex...], into: more, deadline: deadline, done)
+                collect(paths[batch.endIndex...], into: more, deadline: deadline, silenceMax: silenceMax, done)
             } catch {
                 guard error.known == .tooManyOps, batch.count > 1 else { return done(.failure(error)) }
                 rangesMax = batch.count / 2
-                collect(paths, into: reading, deadline: deadline, done)
+                collect(paths, into: reading, deadline: deadline, silenceMax: silenceMax, done)
             }
         }
     }

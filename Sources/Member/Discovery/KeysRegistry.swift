@@ -5,7 +5,7 @@ import EtcdPlatform
 
 /// Founders in the v2 API of an etcd cluster or a discovery service (`--discovery`): the key `<token>/_config/size`, and a key
 /// `<token>/<member id>` for each of them.
-struct KeysRegistry: FounderRegistry {
+final class KeysRegistry: FounderRegistry {
     let place: String
     private let client: KeysClient
     private let signals: Signals
@@ -21,7 +21,7 @@ struct KeysRegistry: FounderRegistry {
         signals = try FounderSearch.endOnSignal(client.loop, logger)
     }
 
-    private static let requestTimeout = Interval.seconds(10)
+    private var requestTimeout = GrowingLimit(.seconds(10))
     /// A connection may be gone without a sign. After this time the keys are read again.
     private static let waitMax = Interval.seconds(60)
 
@@ -68,9 +68,12 @@ struct KeysRegistry: FounderRegistry {
     func pause(_ interval: Interval) { client.loop.pause(interval) }
     func close() { signals.cancel() }
 
-    private func ask(_ request: KeysCall, within limit: Interval = requestTimeout) throws(KeysError) -> KeysAnswer {
-        client.deadline = Clock.now + limit
-        return try client.keys(request)
+    private func ask(_ request: KeysCall, within limit: Interval? = nil) throws(KeysError) -> KeysAnswer {
+        client.deadline = Clock.now + (limit ?? requestTimeout.value(now: Clock.now))
+        do throws(KeysError) { return try client.keys(request) } catch {
+            if limit == nil, error == .deadlineExceeded { requestTimeout.noteExpiry(now: Clock.now) }
+            throw error
+        }
     }
 
     private static func name(_ node: KeysNode) -> String { node.key.split(separator: "/").last.map(String.init) ?? "" }

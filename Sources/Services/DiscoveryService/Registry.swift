@@ -188,7 +188,9 @@ final class Registry {
     /// A renewal that fails shortens the token's life, and does no other harm.
     private func renew(_ lease: Int64) {
         guard lease != 0 else { return }
-        channel.unary(.leaseKeepAlive, Etcdserverpb.LeaseKeepAliveRequest.with { $0.id = lease }.encoded(), deadline: Clock.now + Self.timeout) { _ in
+        channel.unary(
+            .leaseKeepAlive, Etcdserverpb.LeaseKeepAliveRequest.with { $0.id = lease }.encoded(), deadline: .distantFuture, silenceMax: Self.timeout
+        ) { _ in
         }
     }
 
@@ -202,7 +204,7 @@ final class Registry {
         _ method: GRPCMethod, _ request: some WireMessage, repeatable: Bool = false, _ done: @escaping Answer<Value>,
         then next: @escaping (Response) -> Void
     ) {
-        channel.unary(method, request.encoded(), deadline: Clock.now + Self.timeout, repeatable: repeatable) { outcome in
+        channel.unary(method, request.encoded(), deadline: .distantFuture, silenceMax: Self.timeout, repeatable: repeatable) { outcome in
             switch outcome {
             case .success(let bytes):
                 guard let response = try? Response(decoding: bytes) else {

@@ -44,7 +44,7 @@ final class RegistryCalls: GRPCService {
     private func range(_ stream: StreamHandle, _ request: Etcdserverpb.RangeRequest) throws(GRPCStatus) {
         try Self.check(request.key, request.rangeEnd)
         // Not the client's bytes, which the store could read in another way.
-        registry.channel.unary(.range, request.encoded(), deadline: Clock.now + .seconds(5)) { [self] in answer(stream, $0) }
+        registry.channel.unary(.range, request.encoded(), deadline: .distantFuture, silenceMax: .seconds(5)) { [self] in answer(stream, $0) }
     }
 
     private func put(_ stream: StreamHandle, _ request: Etcdserverpb.PutRequest) throws(GRPCStatus) {

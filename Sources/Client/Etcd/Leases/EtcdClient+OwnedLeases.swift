@@ -91,7 +91,9 @@ extension ClientEngine {
         // The first attempts are short, because a leader that is frozen does not fail them.
         func attempt(timeout: Interval) {
             // A lease that is gone is as good as a revoked one.
-            channel.unary(.leaseRevoke, message, deadline: Clock.now + timeout, needsLeader: true, repeatable: true, patience: .seconds(1)) {
+            channel.unary(
+                .leaseRevoke, message, deadline: .distantFuture, silenceMax: timeout, needsLeader: true, repeatable: true, patience: .seconds(1)
+            ) {
                 [self] outcome in
                 if case .failure(let status) = outcome, status.message != GRPCError.leaseNotFound.text {
                     if status.isPassing, Clock.now < limit { return attempt(timeout: timeout.backedOff(upTo: .seconds(8))) }

@@ -144,7 +144,7 @@ extension ClusterObserver {
     }
 
     func call(
-        _ method: GRPCMethod, _ request: Bytes, at address: MemberAddress, as caller: Caller, deadline: Instant = Clock.now + patience,
+        _ method: GRPCMethod, _ request: Bytes, at address: MemberAddress, as caller: Caller, patience: Interval = patience,
         maySignIn: Bool = true, _ done: @escaping (Result<Bytes, GRPCStatus>) -> Void
     ) {
         if let reason = settings.objection(to: address.endpoint) {
@@ -153,15 +153,15 @@ extension ClusterObserver {
         let (login, isOwn) = (main.login, isOwnUser(caller))
         let tokenNumber = login.tokenNumber
         func signIn() {
-            login.replaceToken(tokenNumber, deadline: deadline) { [self] failure in
+            login.replaceToken(tokenNumber, deadline: Clock.now + patience + address.channel.connectAllowance) { [self] failure in
                 if let failure { return done(.failure(failure)) }
-                call(method, request, at: address, as: caller, deadline: deadline, maySignIn: false, done)
+                call(method, request, at: address, as: caller, patience: patience, maySignIn: false, done)
             }
         }
         if isOwn, maySignIn, login.mustSignInFirst { return signIn() }
         var fields = isOwn ? main.ownMetadata : [Self.gatewayField.name: Self.gatewayField.value]
         if !caller.token.isEmpty { fields.append("token", caller.token) }
-        SingleCall.start(GRPCRequestHead(method.path, fields), request, on: address.channel, deadline: deadline) { outcome in
+        SingleCall.start(GRPCRequestHead(method.path, fields), request, on: address.channel, silenceMax: patience) { outcome in
             if isOwn, maySignIn, let failure = outcome.failure, login.canMend(failure.message) { signIn() } else { done(outcome) }
         }
     }

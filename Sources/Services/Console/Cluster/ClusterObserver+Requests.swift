@@ -28,7 +28,7 @@ extension ClusterObserver {
             return done(Failure.answer(GRPCCode.unavailable, advice))
         }
         let request = Etcdserverpb.MoveLeaderRequest.with { $0.targetID = target }
-        call(.moveLeader, request.encoded(), at: address, as: caller, deadline: Clock.now + Self.transferPatience) { [self] outcome in
+        call(.moveLeader, request.encoded(), at: address, as: caller, patience: Self.transferPatience) { [self] outcome in
             polledAt = .never
             done(outcome.failure?.answer ?? JSONWriter.answer { _ in })
         }
@@ -44,7 +44,7 @@ extension ClusterObserver {
             return done(Failure.answer(GRPCCode.unavailable, "\(member.name) is out of reach from here: \(silence(of: member))"))
         }
         let request = Etcdserverpb.DefragmentRequest().encoded()
-        call(.defragment, request, at: address, as: caller, deadline: Clock.now + Self.defragmentationPatience) { [self] outcome in
+        call(.defragment, request, at: address, as: caller, patience: Self.defragmentationPatience) { [self] outcome in
             polledAt = .never
             done(outcome.failure?.answer ?? JSONWriter.answer { _ in })
         }

@@ -53,7 +53,7 @@ final class ClusterObserver {
     /// The HTTP status with which a page for root answers a stranger. No metric tells whether authentication is enabled.
     private var accessStatus = 0
 
-    /// For each answer, as in `etcdctl cluster status`.
+    /// The longest silence of each request, as in `etcdctl cluster status`.
     static let patience = Interval.seconds(2)
     /// For this long, all callers get the same picture.
     static let pollPauseMin = Interval.milliseconds(1500)
@@ -291,7 +291,10 @@ final class ClusterObserver {
         guard let url = address.pages else { return done(.failure(HTTP1ClientFailure(.malformed, "it is not a TCP address"))) }
         var request = request
         if address === addresses.first { request.host = settings.member?.pagesHost }
-        (request.deadline, request.lookupTimeout) = (Self.patience, Self.patience)
+        request.limitSilence(to: Self.patience)
+        request.lookupTimeout = Self.patience
+        // Nobody waits for a late address, so it gets the client's longer default: it may only be distant.
+        if !address.metricsPoll.isLate { request.connectTimeout = Self.patience }
         client.send(request, to: [url], bodyBytesMax: 8 << 20, done: done)
     }
 

@@ -66,12 +66,13 @@ final class SingleCall: GRPCClientCallHandler {
     private var response = Bytes()
 
     static func start(
-        _ head: GRPCRequestHead, _ request: Bytes, on channel: Channel, deadline: Instant, _ done: @escaping (Result<Bytes, GRPCStatus>) -> Void
+        _ head: GRPCRequestHead, _ request: Bytes, on channel: Channel, silenceMax: Interval, _ done: @escaping (Result<Bytes, GRPCStatus>) -> Void
     ) {
-        let call = GRPCClientCall(head, deadline: deadline, SingleCall(done))
+        let call = GRPCClientCall(head, deadline: .distantFuture, SingleCall(done))
         _ = call.send(request)
         call.closeSend()
         channel.start(call)
+        call.limitSilence(to: silenceMax, on: channel.loop)
     }
 
     private init(_ done: @escaping (Result<Bytes, GRPCStatus>) -> Void) { self.done = done }

@@ -56,7 +56,7 @@ final class ClusterBackend: MetadataBackend, TimerHandler {
             return done(MetadFailure(503, "too many writes are in progress; nothing was written; try again"))
         }
         pendingBytes += bytes
-        send(steps[...], atOnce: steps.count) { [self] failure in
+        send(steps[...], atOnce: steps.count, since: Clock.now) { [self] failure in
             pendingBytes -= bytes
             done(failure)
         }
@@ -80,17 +80,19 @@ final class ClusterBackend: MetadataBackend, TimerHandler {
     }
 
     /// Halves the transactions until the cluster takes them.
-    private func send(_ steps: ArraySlice<Etcdserverpb.RequestOp>, atOnce count: Int, _ done: @escaping (MetadFailure?) -> Void) {
+    private func send(_ steps: ArraySlice<Etcdserverpb.RequestOp>, atOnce count: Int, since began: Instant, _ done: @escaping (MetadFailure?) -> Void)
+    {
         let request = Self.transaction(steps.prefix(count)).encoded()
-        channel.unary(.txn, request, deadline: Clock.now + Self.patience) { [self] outcome in
+        channel.unary(.txn, request, deadline: .distantFuture, silenceMax: Self.patience) { [self] outcome in
             do throws(ClientError) {
                 let revision = try Etcdserverpb.TxnResponse(answer: outcome).header?.revision ?? 0
-                guard steps.count <= count else { return send(steps.dropFirst(count), atOnce: count, done) }
+                guard steps.count <= count else { return send(steps.dropFirst(count), atOnce: count, since: began, done) }
                 if steps.startIndex > 0 { logger.warn("a write was split, because it exceeds the cluster's --max-txn-ops or --max-request-bytes") }
-                wait(for: revision, done)
+                // The written data returns over the same link.
+                wait(for: revision, atMost: Self.patience + (Clock.now - began).scaled(by: 2), done)
             } catch {
                 guard Self.isTooLarge(error), min(count, steps.count) > 1 else { return done(Self.failure(error, isBegun: steps.startIndex > 0)) }
-                send(steps, atOnce: (min(count, steps.count) + 1) / 2, done)
+                send(steps, atOnce: (min(count, steps.count) + 1) / 2, since: began, done)
             }
         }
     }
@@ -107,10 +109,10 @@ final class ClusterBackend: MetadataBackend, TimerHandler {
 
     // MARK: Until the store shows it
 
-    private func wait(for revision: Int64, _ done: @escaping (MetadFailure?) -> Void) {
+    private func wait(for revision: Int64, atMost patience: Interval, _ done: @escaping (MetadFailure?) -> Void) {
         guard store.version < revision else { return done(nil) }
         lastTag += 1
-        unseen[lastTag] = (revision, channel.loop.schedule(Clock.now + Self.patience, self, tag: lastTag), done)
+        unseen[lastTag] = (revision, channel.loop.schedule(Clock.now + patience, self, tag: lastTag), done)
         mirrors.want(revision)
     }
 

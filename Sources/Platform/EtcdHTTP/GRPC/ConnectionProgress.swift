@@ -19,6 +19,8 @@ final class ConnectionProgress {
     var writtenBytes: Int = 0
     /// When the last frame arrived that belongs to a call or opens a window.
     var frameAt: Instant = longAgo
+    /// The server's process reports that it is reading a slow upload, by opening the connection's window one byte at a time.
+    var confirmsUploads: Bool = false
     /// When data last arrived so slowly that any answer may be queued behind it.
     private(set) var backlogAt: Instant = longAgo
     /// The start of the latest call whose answer has begun. The server has received everything that was sent before.
@@ -28,6 +30,8 @@ final class ConnectionProgress {
     private var sampledAt: Instant = longAgo
     private var hasReadSinceSample: Bool = false
     private var deliveredBytes: Int = 0
+    /// The value of `deliveredBytes` when the server last sent something.
+    private var confirmedBytes: Int = 0
     private var deliveredAt: Instant = longAgo
     /// An upper limit of the round trip that also covers the path behind a relay.
     private var fastestAnswer: Interval?
@@ -44,6 +48,8 @@ final class ConnectionProgress {
     private static let memory: Interval = .seconds(2)
     /// Fewer undelivered bytes are small requests on their way to a distant server.
     private static let transferBytesMin: Int = 4 << 10
+    /// A server that confirms uploads does so within two TLS records. Beyond that, only the kernel of a frozen server is taking the data.
+    private static let unconfirmedBytesMax: Int = 40 << 10
 
     // MARK: Observations
 
@@ -73,8 +79,10 @@ final class ConnectionProgress {
         guard let current = TCPStatistics(descriptor) else { return }
         var undelivered: Int32 = 0
         if current.hasUndeliveredData, unsafe ioctl(descriptor, UInt(TIOCOUTQ), &undelivered) == 0 { deliveredBytes -= Int(undelivered) }
+        if hasReadSinceSample { confirmedBytes = deliveredBytes }
+        let isUnread: Bool = confirmsUploads && deliveredBytes - confirmedBytes > Self.unconfirmedBytesMax
         if let kernel {
-            if current.deliveredPackets != kernel.deliveredPackets { deliveredAt = now }
+            if current.deliveredPackets != kernel.deliveredPackets, !isUnread { deliveredAt = now }
             if current.receivedPackets != kernel.receivedPackets, !hasReadSinceSample { noteBacklog(now: now) }
         }
         kernel = current

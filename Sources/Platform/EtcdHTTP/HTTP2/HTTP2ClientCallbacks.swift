@@ -51,7 +51,10 @@ final class HTTP2ClientCallbacks {
         }
         unsafe nghttp2_session_callbacks_set_on_frame_recv_callback(callbacks) { _, frame, user in
             let header = unsafe frame!.pointee.hd
+            let opensWindow: Bool = UInt32(header.type) == NGHTTP2_WINDOW_UPDATE.rawValue && header.stream_id == 0
+            let increment: Int32 = unsafe opensWindow ? frame!.pointee.window_update.window_size_increment : 0
             unsafe HTTP2ClientCallbacks.session(user)._withUnsafeGuaranteedRef { session in
+                if increment == 1 { session.connection.progress.confirmsUploads = true }
                 session.frameReceived(header.stream_id, type: header.type, flags: header.flags)
             }
             return 0

@@ -34,8 +34,8 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
     private var patience: Interval = .zero
     private var twinTimer: SilenceTimer?
     private var twin: UnaryCall?
-    /// The call whose twin this is.
-    private weak var original: UnaryCall?
+    /// The call whose twin this is. Nothing else keeps it alive once it has yielded. The cycle ends when that call finishes.
+    private var original: UnaryCall?
     /// The twin is not sent to a member that has the request already.
     private var needsAnotherMember: Bool = false
     /// The answer is on its way, however slowly.

@@ -112,6 +112,15 @@ final class ConnectionProgress {
         return isTransferRecent ? forRoundTrips + forTransfer : forRoundTrips
     }
 
+    /// Adds the allowance of another connection's transfer. A connection that competes with that transfer may lose several packets in a row, and
+    /// TCP doubles its pause each time.
+    func allowance(now: Instant, sharing shared: Interval) -> Interval {
+        let own: Interval = allowance(now: now)
+        let whenStarved: Interval = own + shared + min(shared, Self.memory).scaled(by: 6)
+        let competes: Bool = kernel?.hasUndeliveredData == true || now < transfer.upperBound + whenStarved
+        return competes ? whenStarved : own + shared
+    }
+
     func isTransferring(now: Instant) -> Bool { now < transfer.upperBound + Self.memory }
 
     /// For how long data has moved since the start of the latest answered call.

@@ -245,7 +245,7 @@ package final class GRPCClientConnection: EventHandler, TimerHandler {
     // MARK: Slow links
 
     /// The time to add to a limit on silence: about two round trips, and zero on a fast network.
-    package var allowance: Interval { sampledProgress().allowance(now: loop.now) + (delegate?.sharedAllowance ?? .zero) }
+    package var allowance: Interval { sampledProgress().allowance(now: loop.now, sharing: delegate?.sharedAllowance ?? .zero) }
     /// Zero except during a slow transfer, which fills the link's queue, so that the packets of other connections are delayed or dropped.
     package var transferAllowance: Interval { progress.isTransferring(now: loop.now) ? progress.allowance(now: loop.now) : .zero }
     /// How long answers currently wait behind other data. It includes the time between two calls, so it is of use only with regular probes.

@@ -87,7 +87,11 @@ final class ForwardedCall: GRPCClientCallHandler, TimerHandler {
         if let asking = inquiry?.call, relay.channel.isLeftOut(asking.connection) { return asking.end(status) }
         guard inquiry == nil, !isPartlyAnswered, let call, let connection = call.connection, relay.channel.isLeftOut(connection) else { return }
         let request = request
-        if method.isRead(request.span) { return call.end(status) }
+        if method.isRead(request.span) {
+            // A read that would not be tried again is better off waiting.
+            if relay.channel.loop.now < retriesUntil ?? .distantFuture { call.end(status) }
+            return
+        }
         let mayMove: Bool = !hasMoved || request.count < Self.uploadBytesMin
         if let tracked, mayMove { inquire(about: tracked, on: connection, otherwise: nil) }
     }

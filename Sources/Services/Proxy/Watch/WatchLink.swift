@@ -58,7 +58,7 @@ final class WatchLink {
     var wantsPositions = false
 
     // Time.
-    /// How long the network currently delays the member's answers. It is added to every patience.
+    /// How long the member's answers may currently be delayed. It is added to every patience.
     var delay: Interval = .zero
     /// Since when no member has answered.
     private(set) var lostSince: Instant?

@@ -99,11 +99,17 @@ final class WatchRelay: TurnHandler, TimerHandler {
     func timerFired(_ tag: UInt64, now: Instant) {
         guard tag == Self.positionTag else {
             isTimerSet = false
-            for link in watches.restless { link.delay = streams[link.id]?.linkDelay ?? channel.connectAllowance }
+            for link in watches.restless { link.delay = delay(of: link) }
             return
         }
         watches.refreshPositions()
         _ = channel.loop.schedule(now + watches.limits.positionInterval, self, tag: Self.positionTag)
+    }
+
+    /// A member without a leader refuses a new stream immediately. A member that keeps the stream open may be waiting for its disk.
+    private func delay(of link: WatchLink) -> Interval {
+        guard let stream = streams[link.id], stream.connection != nil else { return channel.connectAllowance }
+        return link.isProven ? stream.linkDelay : stream.linkDelay + watches.limits.answerPatience.scaled(by: 2)
     }
 
     private func carryOut() {
@@ -138,7 +144,7 @@ final class WatchRelay: TurnHandler, TimerHandler {
         }
     }
 
-    /// A member that answers other calls keeps the question while the next member is asked: it may be cut off, but all disks may also be slow.
+    /// A silent member keeps the question while the next member is asked: it may be frozen or cut off, but all disks may also be slow.
     private func ask(_ link: WatchLink.ID, _ metadata: GRPCMetadata, _ question: UInt64, _ request: Bytes) {
         let earlier: [GRPCClientCall] = questions[link] ?? []
         let call = GRPCClientCall(GRPCMethod.txn.path, metadata: metadata, LinkQuestion(self, link, question))
@@ -146,10 +152,8 @@ final class WatchRelay: TurnHandler, TimerHandler {
         call.send(request)
         call.closeSend()
         let limit: Interval = watches.limits.questionTimeout.scaled(by: 1 << earlier.count)
-        let halfway: Instant = channel.loop.now + limit.divided(by: 2)
         call.limitSilence(to: limit, on: channel.loop) { [unowned self] in
-            let isResponsive: Bool = call.connection.map { $0.answeredThrough > halfway } ?? false
-            guard isResponsive, earlier.count + 1 < watches.limits.questionCopiesMax else { return call.timeOut() }
+            guard call.connection != nil, earlier.count + 1 < watches.limits.questionCopiesMax else { return call.timeOut() }
             ask(link, metadata, question, request)
         }
         channel.start(call, avoiding: earlier.compactMap(\.connection))
@@ -159,7 +163,9 @@ final class WatchRelay: TurnHandler, TimerHandler {
 
     /// A member that hangs or has lost its leader keeps its connections. The watches go on at another.
     private func leaveMembers() {
-        for call in streams.values where channel.hasBetterMember(than: call.connection) {
+        for (link, call) in streams where channel.hasBetterMember(than: call.connection) {
+            // The better member has a leader, so several moves in a row do not add up to an outage.
+            watches.link(link)?.noteMember()
             call.end(GRPCStatus(code: GRPCCode.unavailable, message: "the member does not answer, or has no leader"))
         }
     }

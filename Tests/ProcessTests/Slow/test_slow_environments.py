@@ -15,7 +15,7 @@ SAMPLE = [
     "peers-300ms/read",
     "peers-1mbit/join-by-snapshot",
     "sync-300ms/election",
-    "clients-1mbit/confd",
+    "clients-1mbit/metad",
     "clients-1mbit/grpc-proxy-watch",
     "clients-1200ms/gateway-put",
     "clients-1200ms-tls/grpc-proxy-put",

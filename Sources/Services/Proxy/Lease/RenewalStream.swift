@@ -140,7 +140,9 @@ final class RenewalStream: GRPCClientCallHandler, TimerHandler {
         }
         watch = .none
         let delay: Interval = call?.linkDelay ?? .zero
-        for stream in renewals.waiting(sinceBefore: now - Self.requestTimeMax - delay) {
+        // The attempts that were replaced took less than the current limit together, so a slow member gets the whole of that limit.
+        let patience: Interval = max(Self.requestTimeMax, answerTimeMax.value(now: now).scaled(by: 2))
+        for stream in renewals.waiting(sinceBefore: now - patience - delay) {
             end(StreamHandle(rawValue: stream), GRPCStatus(code: GRPCCode.unavailable, message: GRPCError.timeout.text))
         }
         if call?.connection != nil, renewals.isOverdue(sentBefore: now - answerTimeMax.value(now: now) - delay) {

@@ -131,7 +131,8 @@ extension Node {
             return false
         }
         logThread.phase = .ready
-        scheduleLog(after: diskTime().scaled(by: 3))
+        // The record needs one sync, so the time of a steadily slow disk is added only once.
+        scheduleLog(after: diskTime().scaled(by: 3) - world.addedSyncTime(of: slot).scaled(by: 2))
         return true
     }
 
@@ -177,7 +178,7 @@ extension Node {
     private func note(_ state: HardState) { durableState = state }
 
     private func diskTime() -> Interval {
-        let time = dice.interval(world.profile.syncTime).scaled(by: disk.slowness)
+        let time = dice.interval(world.profile.syncTime).scaled(by: disk.slowness) + world.addedSyncTime(of: slot)
         syncTime = time
         return time
     }

@@ -27,6 +27,10 @@ package struct Profile: Sendable {
         case sites
         /// Sites are lost and cut off, take over and rejoin. Histories fork, so `TakeoverLoad` has the clients and the checks.
         case takeover
+        /// Links or disks are steadily slow. `ProgressCheck` has the clients, and checks that their requests finish.
+        case slow
+        /// Links or disks are steadily slow while processes fail, with the usual clients and safety checks.
+        case slowCrashes = "slow-crashes"
 
         var hasSites: Bool { self == .sites || self == .takeover }
     }
@@ -58,6 +62,7 @@ package struct Profile: Sendable {
     var jumpMax = Interval.zero
     /// Sum of a member's jumps in one run.
     var jumpsMax = Interval.zero
+    var condition: SteadyCondition?
 
     package init(_ kind: Kind, _ dice: inout Dice) {
         self.kind = kind
@@ -67,6 +72,10 @@ package struct Profile: Sendable {
         }
         switch kind {
         case .calm: break
+        case .slow: condition = .draw(&dice)
+        case .slowCrashes:
+            condition = .draw(&dice)
+            addCrashes(&dice)
         case .network: addNetwork(&dice)
         case .crashes: addCrashes(&dice)
         case .disks: addDisks(&dice)
@@ -210,6 +219,21 @@ struct RunLimits: Sendable {
 
     mutating func addSites(_ dice: inout Dice) {
         founders = dice.pick([1, 3, 3, 3, 3])
+        replica.servesAsLearner = true
+    }
+
+    /// A member with tiny messages or batches could not keep up on a slow link or disk, so these limits get their default values.
+    mutating func adapt(to condition: SteadyCondition, _ dice: inout Dice) {
+        let defaults = ReplicaConfiguration()
+        founders = dice.pick([3, 3, 5])
+        replica.tick = condition.heartbeatInterval
+        replica.electionTicks = SteadyCondition.electionTicks
+        replica.preVote = defaults.preVote
+        replica.messageBytesMax = defaults.messageBytesMax
+        replica.inflightMessagesMax = defaults.inflightMessagesMax
+        replica.commitOperations = defaults.commitOperations
+        replica.catchUpEntries = max(replica.catchUpEntries, 50)
+        replica.snapshotCount = max(replica.snapshotCount, 50)
         replica.servesAsLearner = true
     }
 

@@ -14,6 +14,8 @@ package struct Run: Sendable {
     /// How long the run was in virtual time.
     package var length: Interval
     package var operations: Int
+    /// The number of rounds that the `ProgressCheck` has completed.
+    var progressRounds: Int
     /// The end of the history, if it was recorded and a rule was broken.
     package var history: String?
 
@@ -34,6 +36,13 @@ package struct Run: Sendable {
             world.load = JointLoad([load, V2Clients(keys, seed: v2Seed)])
         }
         if world.profile.kind == .takeover { (world.observer, world.load) = (nil, TakeoverLoad(world, seed: v2Seed)) }
+        var progress: ProgressCheck?
+        if world.profile.kind == .slow, let condition = world.profile.condition {
+            world.observer = nil
+            world.load = nil
+            progress = ProgressCheck(world, condition, seed: v2Seed)
+            progress?.start()
+        }
         world.isBroken = { !witness.violations.isEmpty }
         world.run()
         // The load and the world refer to each other.
@@ -48,6 +57,7 @@ package struct Run: Sendable {
         members = world.nodes.count
         length = world.now - Instant(nanoseconds: 0)
         operations = witness.operations.count
+        progressRounds = progress?.completedRounds ?? 0
         if let lines = options.historyLines { history = world.history(operations: witness.tail(lines), violations, linesPerMember: lines) }
     }
 }

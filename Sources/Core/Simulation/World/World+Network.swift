@@ -11,6 +11,9 @@ struct Links {
         var cuts = 0
         /// The latest arrival, because messages arrive in order.
         var lastArrival = Instant(nanoseconds: 0)
+        /// When a link with a limited rate will have sent the queued appends, and the other queued messages.
+        var appendsSentAt: Instant = .init(nanoseconds: 0)
+        var othersSentAt: Instant = .init(nanoseconds: 0)
     }
 
     private var links: [[Link]] = []
@@ -57,7 +60,9 @@ extension World {
 
     private func deliver(_ message: Message, from: Int, to: Int) {
         var arrival = now + networkDice.interval(profile.latency) + distance(from, to)
-        if loses(profile.delayed) {
+        if let condition = condition(between: from, and: to) {
+            arrival = enqueue(message, from: from, to: to, under: condition) + profile.latency.lowerBound
+        } else if loses(profile.delayed) {
             coverage.count(.messageDelayed)
             arrival = arrival + networkDice.interval(.milliseconds(10) ... .seconds(5))
         } else if profile.keepsOrder {
@@ -153,7 +158,8 @@ extension World {
         }
         let target = nodes[slot]
         let epoch = node.epoch
-        at(networkDice.interval(.milliseconds(5) ... .seconds(2))) { [unowned self] in
+        let added: Interval = addedTransferTime(bytes: Int(snapshot.file.bytes), from: node.slot, to: slot)
+        at(networkDice.interval(.milliseconds(5) ... .seconds(2)) + added) { [unowned self] in
             let arrives = isReachable(node, target) && !loses(profile.dropped * 4) && node.epoch == epoch && !refuses(target, node)
             if arrives { receive(snapshot, at: target) } else { coverage.count(.snapshotTransferFailed) }
             guard node.epoch == epoch else { return }
@@ -176,16 +182,22 @@ extension World {
         let epoch = node.epoch
         node.openCalls.insert(call.id)
         // The caller stops waiting after a timeout.
-        at(.seconds(6)) { [unowned self] in finish(call.id, of: node, epoch, .unreachable("timeout")) }
+        at(max(.seconds(6), configuration.electionTimeout.scaled(by: 2))) { [unowned self] in
+            finish(call.id, of: node, epoch, .unreachable("timeout"))
+        }
         guard let slot = slots[call.to] else { return }
         let target = nodes[slot]
-        at(networkDice.interval(profile.latency)) { [unowned self] in
+        at(callLatency(from: node, to: target)) { [unowned self] in
             guard isReachable(node, target), !loses(profile.dropped) else {
                 coverage.count(.callFailed)
                 return at(.milliseconds(100)) { [unowned self] in finish(call.id, of: node, epoch, .unreachable("connection refused")) }
             }
             ask(target, call, from: node, epoch: epoch)
         }
+    }
+
+    private func callLatency(from: Node, to: Node) -> Interval {
+        networkDice.interval(profile.latency) + addedTransferTime(from: from.slot, to: to.slot)
     }
 
     private func finish(_ call: UInt64, of node: Node, _ epoch: UInt32, _ answer: PeerAnswer) {
@@ -197,7 +209,7 @@ extension World {
         if call.question == .peerVersion {
             let cluster = target.status.clusterVersion?.description ?? "not_decided"
             let text = "{\"etcdserver\":\"\(target.configuration.version)\",\"etcdcluster\":\"\(cluster)\",\"storage\":\"\",\"server\":\"simulated\"}"
-            return at(networkDice.interval(profile.latency)) { [unowned self] in finish(call.id, of: node, epoch, .body(Bytes(text))) }
+            return at(callLatency(from: target, to: node)) { [unowned self] in finish(call.id, of: node, epoch, .body(Bytes(text))) }
         }
         clients.nextPeerTicket += 1
         let ticket = clients.nextPeerTicket
@@ -208,6 +220,6 @@ extension World {
     func answer(_ call: Node.IncomingCall, with answer: PeerAnswer, from target: Node) {
         let node = nodes[call.from]
         guard isReachable(target, node) else { return }
-        at(networkDice.interval(profile.latency)) { [unowned self] in finish(call.id, of: node, call.epoch, answer) }
+        at(callLatency(from: target, to: node)) { [unowned self] in finish(call.id, of: node, call.epoch, answer) }
     }
 }

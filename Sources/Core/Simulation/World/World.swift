@@ -35,6 +35,8 @@ package final class World {
         /// Nil: drawn from the seed.
         package var profile: Profile.Kind?
         package var founders: Int?
+        /// Replaces the condition that a slow profile has drawn.
+        var condition: SteadyCondition?
         /// Entries between two snapshots, with only one entry before a snapshot kept in the log; nil: drawn from the seed.
         package var snapshotEvery: UInt64?
         /// How many lines of each member's history, and of operations, are kept; nil: none.
@@ -101,11 +103,14 @@ package final class World {
         if intruder.dice.happens(1, in: 12) { drawn = Profile(.spares, &intruder.dice) }
         var placement: Dice = Dice(seed: ~options.seed)
         if placement.happens(1, in: 6) { drawn = Profile(placement.pick([.sites, .takeover]), &placement) }
+        if placement.happens(1, in: 8) { drawn = Profile(placement.pick([.slow, .slowCrashes]), &placement) }
         if let kind = options.profile { drawn = Profile(kind, &setup) }
+        if let condition = options.condition { drawn.condition = condition }
         profile = drawn
         var limits = RunLimits(&setup)
         if profile.kind == .spares { limits.addSpares(&setup) }
         if profile.kind.hasSites { limits.addSites(&setup) }
+        if let condition = profile.condition { limits.adapt(to: condition, &setup) }
         if let founders = options.founders { limits.founders = founders }
         if let count = options.snapshotEvery {
             limits.replica.snapshotCount = count

@@ -97,26 +97,31 @@ struct ReadBarriers: Sendable {
         return context(id.rawValue, nonce, lastForward)
     }
 
-    /// The context of a request for which no read waits. It only shows whether the leader answers.
+    /// The context of a request that adds no reads. Its answer shows that the leader is reachable, and serves the reads that were forwarded earlier.
     mutating func probe(from id: MemberID) -> Bytes {
         lastForward += 1
         return context(id.rawValue, nonce, lastForward)
     }
 
-    /// The requests that the leader's answer with `context` is for; empty if the answer is late or was never requested.
+    /// The reads that the leader's answer with `context` may serve: all that were forwarded with that request or with an earlier one.
+    /// A read that began after the request was sent must wait for a later answer, because the index may lack a write that it has to see.
     mutating func takeForwarded(context: Bytes, id: MemberID) -> [Request] {
         guard context.count == 24, context.span.loadBigEndian64(at: 0) == id.rawValue else { return [] }
         guard context.span.loadBigEndian64(at: 8) == nonce else { return [] }
         let number = context.span.loadBigEndian64(at: 16)
-        guard let position = forwarded.firstIndex(where: { $0.number == number }) else { return [] }
-        let requests = forwarded.remove(at: position).requests
+        guard number <= lastForward else { return [] }
+        let count: Int = forwarded.firstIndex { $0.number > number } ?? forwarded.count
+        guard count > 0 else { return [] }
+        var requests: [Request] = forwarded[0].requests
+        for position in 1..<count { requests += forwarded[position].requests }
+        forwarded.removeFirst(count)
         pending -= requests.count
         return requests
     }
 
     // MARK: Both
 
-    /// To be called when pending rounds and forwarded requests will not be answered (a new leader or term, or a lost message).
+    /// To be called when pending rounds and forwarded requests will not be answered (a new leader or term).
     /// This member's own requests wait again; other members repeat theirs.
     mutating func startOver() {
         var kept: [Request] = []

@@ -19,11 +19,15 @@ extension RaftNode {
         case .leader: beginReadRound()
         case .follower:
             guard leader != .zero else { return }
-            let context = reads.forward(from: id)
-            send(Message(.readIndex, to: leader, entries: [Entry(term: .zero, index: .zero, data: context)], detail: .senderTerm(term)))
+            requestReadIndex(context: reads.forward(from: id))
         // They wait until there is a leader.
         case .preCandidate, .candidate: break
         }
+    }
+
+    private mutating func requestReadIndex(context: Bytes) {
+        readTicks = 0
+        send(Message(.readIndex, to: leader, entries: [Entry(term: .zero, index: .zero, data: context)], detail: .senderTerm(term)))
     }
 
     /// Thesis §6.4, step 1: a leader doesn't know the latest commit index before an entry of its own term is committed (etcd #14258).
@@ -123,12 +127,11 @@ extension RaftNode {
         for request in reads.takeForwarded(context: message.entries[0].data, id: id) { answer(request, message.index) }
     }
 
-    /// Repeats forwarded requests that were not answered: a request or its answer may be lost.
+    /// Asks the leader again, because a request or its answer may be lost. The earlier requests stay valid, because the link may only be slow.
     mutating func retryReads() {
         guard reads.hasForwarded else { return }
         readTicks += 1
-        guard readTicks >= configuration.readRetryTicks else { return }
-        readTicks = 0
-        reads.startOver()
+        guard readTicks >= configuration.readRetryTicks, leader != .zero else { return }
+        requestReadIndex(context: reads.probe(from: id))
     }
 }

@@ -106,7 +106,7 @@ final class ModelMember {
             for _ in 0..<2 * configuration.electionTicks where node.isLeader { node.tick() }
             _ = takeTurn(losingHeartbeats: true)
         } else if node.leader == .zero {
-            node.advanceElection(ticks: 2 * configuration.electionTicks)
+            node.advanceElection(ticks: 2 * configuration.electionTicks + configuration.syncAllowanceTicksMax)
             node.tick()
         } else {
             node.campaign()

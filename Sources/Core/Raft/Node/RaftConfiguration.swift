@@ -39,6 +39,9 @@ package struct RaftConfiguration: Sendable {
         self.readsPendingMax = readsPendingMax
     }
 
+    /// The most that a slow sync adds to an election timeout. The limit lets a member campaign soon after its disk has recovered from a long stall.
+    package var syncAllowanceTicksMax: Int { 2 * electionTicks }
+
     /// Ticks after which an unanswered forwarded read request is sent again.
     var readRetryTicks: Int { Swift.max(1, electionTicks / 2) }
 }

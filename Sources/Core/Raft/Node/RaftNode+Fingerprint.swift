@@ -9,7 +9,7 @@
             numbers([vote, leader, transferee, newcomer, membership.uncounted, contact.unreachable].map(\.rawValue))
             numbers([pendingChange, lastFence, heldByAll, hardStateWritten.commit].map(\.rawValue))
             numbers([log.base.index, log.committed, log.applied, log.durable, log.snapshotInstalling ?? .zero].map(\.rawValue))
-            numbers([Int(role.rawValue), electionElapsed, readTicks, refusalsInTick, contact.unansweredTicks].map { UInt64($0) })
+            numbers([Int(role.rawValue), electionElapsed, readTicks, refusalsInTick, contact.unansweredTicks].map { UInt64(truncatingIfNeeded: $0) })
             flags([retained != nil, mayNotLead, membership.autoLeave, contact.isToldByHeartbeats, contact.lacksEntries])
             for peer in membership.members {
                 numbers([peer.id.rawValue, UInt64(peer.ballot.rawValue)])

@@ -32,7 +32,7 @@ package struct RaftNode: ~Copyable {
     var random: RandomSource
 
     /// Follower and candidates: ticks since the last message from a leader or the last granted vote. Leader: ticks since the last
-    /// quorum check.
+    /// quorum check. It is negative after a slow sync of a vote (`tickElectionTimer`).
     var electionElapsed = 0
     /// Random in [electionTicks, 2·electionTicks−1]; drawn again with every change of term or role.
     var electionTimeout = 0
@@ -153,7 +153,7 @@ package struct RaftNode: ~Copyable {
         ticked = true
         refusalsInTick = 0
         if leader != .zero, heartbeatTicksLeft > 0 { heartbeatTicksLeft -= 1 }
-        electionElapsed += 1
+        tickElectionTimer()
         retryReads()
         held.tick()
         tickOffered()
@@ -167,6 +167,13 @@ package struct RaftNode: ~Copyable {
             if isTakingOver { return becomeFollower(term: term, leader: .zero) }
             startElection(configuration.preVote ? .preElection : .election)
         }
+    }
+
+    /// An election needs two syncs in a row: the candidate's, and then a voter's. The timer therefore runs backwards while this member syncs its
+    /// term and vote, which leaves the other members as much time for their syncs as this member has needed.
+    private mutating func tickElectionTimer() {
+        let isSyncingVote: Bool = leader == .zero && hardStateWrite > log.durableWrite
+        electionElapsed = isSyncingVote ? Swift.max(electionElapsed - 1, -configuration.syncAllowanceTicksMax) : electionElapsed + 1
     }
 
     /// Brings the first election forward by `ticks`. For the start of a cluster, when it is known that there is no leader.

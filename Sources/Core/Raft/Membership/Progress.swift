@@ -38,6 +38,8 @@ struct Progress: Sendable {
     private(set) var state = State.probe
     /// In state probe: a message was sent and is not yet answered.
     var isProbeSent = false
+    /// In state probe: a large probe was sent. It may still be crossing a slow link, so further probes carry no entries.
+    var isLargeProbeSent: Bool = false
     /// In state snapshot: entries may follow once `match` reaches this.
     private(set) var pendingSnapshot = LogIndex.zero
     var inflight: InflightWindow
@@ -83,6 +85,7 @@ struct Progress: Sendable {
     private mutating func enter(_ state: State) {
         self.state = state
         isProbeSent = false
+        isLargeProbeSent = false
         pendingSnapshot = .zero
         inflight.removeAll()
     }
@@ -154,6 +157,7 @@ struct Progress: Sendable {
             guard next.previous == rejected else { return false }
             next = Swift.max(Swift.min(rejected, hint.next), match.next)
             isProbeSent = false
+            isLargeProbeSent = false
         }
         assert(next > match)
         return true

@@ -18,7 +18,7 @@
                 guard isLeader else { continue }
                 numbers([peer.match, peer.confirmedMatch, peer.next, peer.pendingSnapshot, peer.commitSent].map(\.rawValue))
                 numbers([UInt64(peer.state.rawValue), UInt64(peer.silentTicks), peer.readAcknowledged])
-                flags([peer.isProbeSent, peer.isRecentlyActive, peer.confirmsReads, peer.needsAppend])
+                flags([peer.isProbeSent, peer.isLargeProbeSent, peer.isRecentlyActive, peer.confirmsReads, peer.needsAppend])
             }
             for part in [takeover, succession, offered, reads, held.isEmpty ? nil : held] as [Any?] { value(part) }
         }

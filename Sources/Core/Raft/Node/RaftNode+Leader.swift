@@ -121,6 +121,9 @@ extension RaftNode {
         var entries: [Entry] = []
     }
 
+    /// A probe that fits into one packet is repeated with its entries, which saves a round trip if it was lost.
+    private static let repeatedProbeBytesMax: Int = 1024
+
     /// True if there may be more to send.
     private mutating func sendAppend(_ position: Int, _ shared: inout SharedEntries) -> Bool {
         guard isAppendDue(position) else { return false }
@@ -131,10 +134,11 @@ extension RaftNode {
             sendSnapshot(position)
             return false
         }
-        if shared.next != next {
+        let isRepeatedProbe: Bool = membership[position].isLargeProbeSent
+        if shared.next != next, !isRepeatedProbe {
             shared = SharedEntries(next: next, entries: log.entries(from: next, bytesMax: configuration.messageBytesMax))
         }
-        let entries = shared.entries
+        let entries: [Entry] = isRepeatedProbe ? [] : shared.entries
         let last = LogIndex(previous.rawValue + UInt64(entries.count))
         let isNotice = !hasEntries && !membership[position].needsAppend && membership[position].state == .replicate
         send(
@@ -144,7 +148,10 @@ extension RaftNode {
         membership[position].needsAppend = false
         membership[position].commitSent = log.committed
         switch membership[position].state {
-        case .probe: membership[position].isProbeSent = true
+        case .probe:
+            membership[position].isProbeSent = true
+            let bytes: Int = entries.reduce(0) { $0 + $1.data.count + Entry.overheadBytes }
+            if bytes > Self.repeatedProbeBytesMax { membership[position].isLargeProbeSent = true }
         case .replicate:
             guard hasEntries else { return false }
             membership[position].next = last.next

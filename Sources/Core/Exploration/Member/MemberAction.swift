@@ -16,6 +16,8 @@ enum MemberAction: Hashable {
         /// It asks for a fence.
         case fence
         case read
+        /// Half an election timeout passes, after which a follower asks again for the index of its unanswered reads.
+        case retryReads = "retry-reads"
         /// Its slow disk finishes the oldest write.
         case persist
         /// It saves its store, and removes the applied entries.

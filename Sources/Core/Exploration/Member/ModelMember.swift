@@ -80,6 +80,7 @@ final class ModelMember {
         switch action {
         case .tick: node.tick()
         case .timeout: timeOut()
+        case .retryReads: for _ in 0..<configuration.electionTicks / 2 { node.tick() }
         case .giveUp: if heard != .zero { _ = node.giveUp(leader: heard, mayLead: true) }
         case .succeed: node.succeedLeader()
         case .fence: node.proposeFence(after: store.applied.index)

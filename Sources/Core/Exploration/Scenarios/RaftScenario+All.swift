@@ -12,6 +12,10 @@ extension RaftScenario {
             opening: "cluster voters=1,2,3 slow-disks=3 pre-vote=off",
             events: "timeout 1; timeout 2; restart 1|restart 3"),
         RaftScenario(
+            "slow-election",
+            opening: "cluster voters=1,2,3 slow-disks=1,2 pre-vote=off; crash 3; timeout 1",
+            events: "tick 1; tick 2; timeout 1|timeout 2; restart 1|restart 2"),
+        RaftScenario(
             "replication",
             opening: "cluster voters=1,2,3 slow-disks=1 pre-vote=off; timeout 1; settle",
             events: "propose 1 a; timeout 2; restart 1; drop|reorder"),

@@ -18,6 +18,11 @@ extension RaftScenario {
             opening: "cluster voters=1,2,3 pre-vote=off; timeout 1; settle; read 2; deliver 2 1; tick 1; propose 1 a; "
                 + "settle 1 3; crash 3",
             events: "restart 2; read 2; reorder"),
+        // The answers to a request and to its retry may arrive in any order, before or after a write and a second read.
+        RaftScenario(
+            "retried-read",
+            opening: "cluster voters=1,2,3 pre-vote=off; timeout 1; settle; crash 3; read 2",
+            events: "retry-reads 2; propose 1 a; read 2; drop|delay"),
         // A new leader does not know what its predecessor has committed.
         RaftScenario(
             "new-leader-reads",

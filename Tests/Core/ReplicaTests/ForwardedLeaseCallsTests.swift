@@ -65,9 +65,9 @@ import Testing
         #expect(calls.nextDeadline == nil)
     }
 
-    @Test func `the call of another member is not passed on, and waits a second`() throws {
+    @Test func `the call of another member is not passed on, and waits for the request timeout`() throws {
         let number = try add(.peerLeaseKeepAlive)
-        #expect([step(number), step(number, after: .seconds(1))] == [.wait, .giveUp])
+        #expect([step(number), step(number, after: .seconds(6)), step(number, after: .seconds(1))] == [.wait, .wait, .giveUp])
     }
 
     @Test func `no more calls wait than the limit allows`() throws {

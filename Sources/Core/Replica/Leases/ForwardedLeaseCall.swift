@@ -21,10 +21,6 @@ struct ForwardedLeaseCall {
     let isFromPeer: Bool
     let isRenewal: Bool
 
-    /// How long another member's call waits for this leader to apply what is committed
-    /// (limits.tsv, "lease renew / time-to-live local wait").
-    private static let peerPatience = Interval.seconds(1)
-
     init(_ origin: WaitingRequest, revision: Int64, committed: LogIndex, now: Instant, timeout: Interval) throws(CallError) {
         let method = origin.request.method
         let message = origin.block.span.subscripted(origin.request.range)
@@ -38,7 +34,7 @@ struct ForwardedLeaseCall {
             (lease, withKeys) = (LeaseID(request.id), request.keys)
         }
         (self.origin, self.revision, self.committed, self.isFromPeer, self.isRenewal) = (origin, revision, committed, isFromPeer, isRenewal)
-        (arrival, deadline) = (now, now + (isFromPeer ? Self.peerPatience : timeout))
+        (arrival, deadline) = (now, now + timeout)
     }
 
     var ticket: UInt64 { origin.request.ticket }

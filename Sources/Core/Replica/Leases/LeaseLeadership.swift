@@ -20,7 +20,8 @@ struct LeaseLeadership {
 
     /// When the last round began that has confirmed this leader in its present term.
     private var confirmedAt: Instant?
-    private var round: (context: UInt64, term: Term, beganAt: Instant)?
+    /// The unconfirmed rounds, oldest first. They overlap on a slow link, so that a renewal waits for only one round trip.
+    private var rounds: [(context: UInt64, term: Term, beganAt: Instant)] = []
     /// Read barriers count from 1.
     private var nextContext: UInt64 = 1 << 63
     private(set) var isConfirmationWanted = false
@@ -53,16 +54,16 @@ struct LeaseLeadership {
     static func owns(_ context: UInt64) -> Bool { context >= 1 << 63 }
 
     /// Whether the calls that wait may have to be looked at. During a round only once, when something else has changed.
-    mutating func takeNews() -> Bool { exchange(&hasNews, with: false) || round == nil }
+    mutating func takeNews() -> Bool { exchange(&hasNews, with: false) || rounds.isEmpty }
 
     /// For a leader.
-    func nextDeadline(now: Instant) -> Instant? { (isConfirmationWanted && round == nil) || inheritance?.rest != nil ? now : inheritance?.asksAt }
+    func nextDeadline(now: Instant) -> Instant? { isConfirmationWanted || inheritance?.rest != nil ? now : inheritance?.asksAt }
 
     /// Whether a renewal that came at `arrival` may be answered. While renewals keep coming, the next round begins before it is needed.
     mutating func mayRenew(arrival: Instant) -> Bool {
         let tick = tick
         let isFresh = { (time: Instant?, parts: Int64) in time.map { (arrival - $0).scaled(by: parts) <= tick } ?? false }
-        if !isFresh(round?.beganAt ?? confirmedAt, 4) { isConfirmationWanted = true }
+        if !isFresh(rounds.last?.beganAt ?? confirmedAt, 4) { isConfirmationWanted = true }
         #if PLANTED_BUGS
             if PlantedBug.isActive(.renewalUnconfirmed) { return true }
         #endif
@@ -70,22 +71,23 @@ struct LeaseLeadership {
     }
 
     mutating func confirm(with raft: inout RaftNode, now: Instant) {
-        guard round == nil else { return }
         isConfirmationWanted = false
         guard raft.isLeader else { return }
         // The calls that wait ask again.
         do throws(RaftError) { try raft.readIndex(context: nextContext) } catch { return }
-        round = (nextContext, raft.term, now)
+        rounds.append((nextContext, raft.term, now))
         nextContext += 1
     }
 
     mutating func confirmed(_ context: UInt64, _ raft: borrowing RaftNode) {
         // Raft passes the question of a former leader on to the next one.
-        guard let round, round.context == context, raft.isLeader, raft.term == round.term else { return }
-        (confirmedAt, self.round, hasNews) = (round.beganAt, nil, true)
+        guard let position = rounds.firstIndex(where: { $0.context == context }), raft.isLeader, raft.term == rounds[position].term else { return }
+        confirmedAt = rounds[position].beganAt
+        rounds.removeFirst(position + 1)
+        hasNews = true
     }
 
-    private mutating func reset() { (confirmedAt, round, isConfirmationWanted, inheritance) = (nil, nil, false, nil) }
+    private mutating func reset() { (confirmedAt, rounds, isConfirmationWanted, inheritance) = (nil, [], false, nil) }
 
     // MARK: Changes of the leader
 

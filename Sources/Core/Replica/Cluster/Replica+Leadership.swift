@@ -148,7 +148,7 @@ extension Replica {
         let candidates = raft.memberStatuses.filter { $0.id != configuration.memberID && !$0.isLearner && $0.isRecentlyActive }
         guard let best = state.membership.successor(among: candidates) ?? candidates.first?.id else { return false }
         do throws(RaftError) { try raft.transferLeadership(to: best) } catch { return false }
-        leadership.expected = (disk.isStalled ? .stalledDisk : .stop, now)
+        leadership.expected = (disk.isOverdue ? .stalledDisk : .stop, now)
         return true
     }
 

@@ -3,15 +3,19 @@ import Raft
 
 /// Tells a disk that stalls from one that is only as slow as those of the other members.
 ///
-/// The disk is stalled when it has reported nothing for most of an election timeout, although others have long had the entries. Where nobody can be ahead,
-/// as in a cluster of one, it takes three election timeouts.
+/// A sync is overdue when the disk has reported nothing for most of an election timeout, although others have long had the entries. Where nobody can be ahead,
+/// as in a cluster of one, it takes three election timeouts. The disk is stalled if an overdue sync also takes twice as long as usual.
 struct DiskWatch {
     private var durable = WriteNumber.zero
     /// Since when a sync is awaited, without any that has ended.
     private var waitingSince: Instant?
     /// Since when, within that time, entries are committed that this disk does not have.
     private var behindSince: Instant?
+    private(set) var isOverdue: Bool = false
     private(set) var isStalled = false
+    private var lastSyncTime: Interval = .zero
+    /// The shorter of the last two syncs, so that a single stall does not raise it.
+    private var usualSyncTime: Interval = .zero
     /// Since when a commit of the database is awaited, without any that has ended.
     private var commitAwaitedSince: Instant?
     /// The database may be on another disk than the log. Writes go on without it, snapshots and defragmentations do not.
@@ -20,15 +24,28 @@ struct DiskWatch {
     var handsOverIn = Term.zero
 
     /// At the end of each turn.
-    mutating func note(durable: WriteNumber, isWaiting: Bool, isBehind: Bool, now: Instant, electionTimeout: Interval) {
-        if durable != self.durable || !isWaiting { (waitingSince, behindSince, isStalled) = (nil, nil, false) }
+    mutating func note(durable: WriteNumber, isWaiting: Bool, isBehind: Bool, now: Instant, electionTimeout: Interval, requestTimeout: Interval) {
+        let hasSynced: Bool = durable != self.durable
+        if hasSynced, let waitingSince {
+            usualSyncTime = min(lastSyncTime, now - waitingSince)
+            lastSyncTime = now - waitingSince
+        }
+        if hasSynced || !isWaiting { endWait() }
         self.durable = durable
         guard isWaiting else { return }
         waitingSince = waitingSince ?? now
         if isBehind { behindSince = behindSince ?? now }
-        isStalled =
+        isOverdue =
             hasBeenBehind(for: .nanoseconds(electionTimeout.nanoseconds / 10 * 7), now: now)
             || hasWaited(for: electionTimeout.scaled(by: 3), now: now)
+        isStalled = isOverdue && hasWaited(for: min(usualSyncTime.scaled(by: 2), requestTimeout), now: now)
+    }
+
+    private mutating func endWait() {
+        waitingSince = nil
+        behindSince = nil
+        isOverdue = false
+        isStalled = false
     }
 
     /// At the end of each turn. A commit may have to sync much more than the log does.
@@ -40,7 +57,10 @@ struct DiskWatch {
     mutating func noteCommit() { commitAwaitedSince = nil }
 
     /// After a pause of the process, which is not the disk's fault.
-    mutating func reset() { (waitingSince, behindSince, isStalled, commitAwaitedSince) = (nil, nil, false, nil) }
+    mutating func reset() {
+        endWait()
+        commitAwaitedSince = nil
+    }
 
     func hasWaited(for time: Interval, now: Instant) -> Bool { waitingSince.map { now - $0 >= time } ?? false }
 
@@ -51,17 +71,29 @@ extension Replica {
     /// The cluster has long gone on without this member, whose watchers would wait in silence.
     var isLeftBehind: Bool { disk.isStalled && disk.hasBeenBehind(for: configuration.patience, now: now) }
 
+    /// Whether a voter that is ahead syncs in half the time that this leader has waited. If all disks are equally slow, the leader is often
+    /// behind only because its sync began later, and a new leader would be no faster.
+    private var hasVoterWithFasterDisk: Bool {
+        raft.memberStatuses.contains { status in
+            let isCandidate: Bool = status.id != configuration.memberID && !status.isLearner && status.match > raft.durable
+            return isCandidate && disk.hasWaited(for: status.report.syncTime.scaled(by: 2), now: now)
+        }
+    }
+
     /// Part of every turn. A leader that cannot apply what its followers have committed serves nobody, so it lets one of them lead.
     mutating func watchDisk(into effects: inout Effects) {
         // The leader's snapshot takes several syncs, and makes all its entries committed at once.
         let isWaiting = raft.awaitsSync && !snapshots.receiving.hasArrived && !isInstalling
         let isBehind = raft.committed > raft.durable
-        disk.note(durable: raft.durableWrite, isWaiting: isWaiting, isBehind: isBehind, now: now, electionTimeout: configuration.electionTimeout)
+        disk.note(
+            durable: raft.durableWrite, isWaiting: isWaiting, isBehind: isBehind, now: now, electionTimeout: configuration.electionTimeout,
+            requestTimeout: configuration.requestTimeout)
         disk.note(awaitsCommit: commits.inFlight > 0 && !isInstalling, now: now)
         #if PLANTED_BUGS
             if PlantedBug.isActive(.stalledLeaderStays) { return }
         #endif
-        guard disk.isStalled, isBehind, raft.isLeader, raft.transferee == .zero, handOver(), disk.handsOverIn != raft.term else { return }
+        guard disk.isOverdue, isBehind, raft.isLeader, raft.transferee == .zero, hasVoterWithFasterDisk else { return }
+        guard handOver(), disk.handsOverIn != raft.term else { return }
         disk.handsOverIn = raft.term
         effects.warnings.append(
             "this member's disk stalls: the others have entry \(raft.committed), and its log is durable up to \(raft.durable). It is transferring "

@@ -50,7 +50,7 @@ extension Replica {
         leaderWatch.givesUpAt = .distantFuture
         if raft.term == leaderWatch.term, !raft.isLeader { leadership.expected = (cause, now) }
         let lost = raft.leader == .zero ? leadership.last : raft.leader
-        guard raft.term == leaderWatch.term, let rank = raft.giveUp(leader: lost, mayLead: !disk.isStalled) else { return }
+        guard raft.term == leaderWatch.term, let rank = raft.giveUp(leader: lost, mayLead: !disk.isOverdue) else { return }
         // Even the first waits a moment, in which the others notice the loss too.
         leaderWatch.campaignsAt = now + .milliseconds(2) + Interval.milliseconds(15).scaled(by: Int64(rank))
     }

@@ -217,7 +217,9 @@ extension Replica {
     mutating func receive(_ message: Message, _ file: SnapshotFile, into effects: inout Effects) {
         precondition(message.kind == .snapshot)
         guard let position = message.snapshot?.metadata.position else { return }
-        guard raft.leader == message.from, raft.term == message.term else {
+        // On a slow link, the transfer itself can delay the heartbeats until this member has given up its leader.
+        let lastLeader: MemberID = raft.leader == .zero && leadership.term == raft.term ? leadership.last : raft.leader
+        guard lastLeader == message.from, raft.term == message.term else {
             return warnOfPeer("ignored a database from member \(message.from.hex), which this member does not follow", into: &effects)
         }
         guard !snapshots.receiving.hasOffered else {

@@ -167,6 +167,8 @@ package struct Replica: ~Copyable {
         case ended(MemberID)
         /// The member's appends come by a new connection from now on. Some may have gone astray before.
         case appendsBegin(from: MemberID)
+        /// More bytes of an incomplete message have arrived from the member.
+        case receiving(from: MemberID)
         /// This member has its data from a leader with that origin.
         case adopted(Origin)
         case met(Encounter)
@@ -193,7 +195,7 @@ package struct Replica: ~Copyable {
             case .peer(let messages): Self.weight(of: messages)
             case .tick: 0
             case .snapshotSaved, .committed, .finished, .posted, .snapshotReceived, .unreachable, .link, .ended, .appendsBegin, .snapshotSent,
-                .adopted, .met, .metSuccessor, .callAnswered, .passwordDone, .read, .diskSpace, .checkpointEnded, .checkpointSizes:
+                .adopted, .met, .metSuccessor, .callAnswered, .passwordDone, .read, .diskSpace, .checkpointEnded, .checkpointSizes, .receiving:
                 nil
             }
         }
@@ -216,7 +218,7 @@ package struct Replica: ~Copyable {
             case .peer(let messages): messages.allSatisfy { $0.kind == .appendResponse && !$0.reject && $0.index != .zero || Self.isSignOfLife($0) }
             case .requests, .snapshotSaved, .committed, .finished, .posted, .snapshotReceived, .unreachable, .link, .ended, .appendsBegin,
                 .snapshotSent,
-                .adopted, .met, .metSuccessor, .callAnswered, .passwordDone, .read, .diskSpace, .checkpointEnded, .checkpointSizes, .tick:
+                .adopted, .met, .metSuccessor, .callAnswered, .passwordDone, .read, .diskSpace, .checkpointEnded, .checkpointSizes, .receiving, .tick:
                 false
             }
         }
@@ -254,6 +256,7 @@ package struct Replica: ~Copyable {
             if isUp { raft.reportConnected(member) }
             advanceFirstElection()
         case .appendsBegin(let member): appendsBegin(from: member)
+        case .receiving(let member): noteReceiving(from: member)
         case .adopted(let origin):
             history.isOpen = true
             configuration.origin = origin

@@ -21,6 +21,13 @@ extension RaftNode {
     /// Whether this member can catch up only by a snapshot, as its leader has last said.
     package var lacksEntries: Bool { contact.lacksEntries }
 
+    /// Reports that a long message from `member` is arriving. Heartbeats and their answers may wait behind that message, so the member is not silent.
+    package mutating func reportReceiving(from member: MemberID) {
+        if role == .follower, member == leader { electionElapsed = 0 }
+        guard role == .leader, let position = membership.position(of: member) else { return }
+        membership[position].silentTicks = 0
+    }
+
     mutating func tickContact() {
         let target = leader == .zero ? contact.unreachable : leader
         guard role == .follower, target != .zero else { return }

@@ -38,6 +38,16 @@ extension Replica {
         leaderWatch.campaignsAt = .distantFuture
     }
 
+    /// A long message from `member` is arriving, and may delay its heartbeats. A leader gets at most one more election timeout for this,
+    /// because the kernel of a frozen leader keeps sending too.
+    mutating func noteReceiving(from member: MemberID) {
+        if member == raft.leader {
+            guard let heardAt = leaderWatch.heardAt, now < heardAt + configuration.electionTimeout else { return }
+            leaderWatch.givesUpAt = max(leaderWatch.givesUpAt, now + configuration.electionTimeout)
+        }
+        raft.reportReceiving(from: member)
+    }
+
     /// The member's connections have closed, and its address takes no new one.
     mutating func memberEnded(_ member: MemberID) {
         raft.cancelTransfer(to: member)

@@ -104,6 +104,7 @@ extension PeerLimits {
         connectionsMax = connections
         readTimeout = flags.raftReadTimeout
         writeTimeout = flags.raftWriteTimeout
+        heartbeatInterval = flags.heartbeatInterval
         acknowledgementTimeout = min(writeTimeout, max(acknowledgementTimeout, flags.electionTimeout.scaled(by: 2)))
         fit(to: .ofProcess, requestBytes: flags.maxRequestBytes)
     }

@@ -235,6 +235,8 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
 
     func spare(replacing id: MemberID) -> MemberID? { shared.value.members.first { $0.replaces == id }?.id }
 
+    func receiving(from id: MemberID) { replica.post(.input(.receiving(from: id))) }
+
     func appendsBegin(from id: MemberID) {
         handOver()
         replica.post(.input(.appendsBegin(from: id)))

@@ -64,6 +64,7 @@ package enum AppendStreamCodec {
         private let to: MemberID
         private let limits: PeerCodecLimits
         private var frames = FrameBuffer()
+        var hasPartialFrame: Bool { frames.hasPartialFrame }
         private var phase = Phase.type
         private var term = Term.zero
         private var index = LogIndex.zero

@@ -15,6 +15,7 @@ struct FrameBuffer: ~Copyable {
 
     init() {}
 
+    var hasPartialFrame: Bool { buffer.count > whole }
     /// Bytes that have arrived and were not read.
     var ahead: Int { buffer.count - scanned }
     /// Bytes of the present frame that were read.

@@ -54,6 +54,7 @@ package enum MessageStreamCodec {
     package struct Decoder: ~Copyable {
         private let limits: PeerCodecLimits
         private var frames = FrameBuffer()
+        var hasPartialFrame: Bool { frames.hasPartialFrame }
         /// Of the message whose length was read.
         private var size: Int?
 

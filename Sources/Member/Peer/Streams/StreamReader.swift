@@ -27,6 +27,8 @@ final class StreamReader: HTTP1ClientHandler, TimerHandler {
     /// The present dial follows the loss of a stream at once, and so shows whether the peer's process has ended.
     private var isProbing = false
     private var lastWarning = ""
+    /// When an incomplete message is reported next. Nil if the last bytes completed a message.
+    private var nextProgressReport: Instant?
 
     init(_ link: PeerLink, _ kind: StreamKind) {
         self.link = link
@@ -142,6 +144,18 @@ final class StreamReader: HTTP1ClientHandler, TimerHandler {
         }
         transport.received(decoded.messages)
         if let refusal = decoded.refusal { note(refusal, decoded.refused) }
+        let isWithinMessage: Bool = decoded.messages.isEmpty && (kind == .message ? messages.hasPartialFrame : appends.hasPartialFrame)
+        if isWithinMessage { reportProgress() } else { nextProgressReport = nil }
+    }
+
+    /// On a fast link, a message is complete before the first report is due.
+    private func reportProgress() {
+        let now: Instant = transport.loop.now
+        if let due = nextProgressReport {
+            guard due <= now else { return }
+            transport.delegate.receiving(from: link.id)
+        }
+        nextProgressReport = now + transport.limits.heartbeatInterval
     }
 
     private func note(_ refusal: PeerCodecError, _ count: Int) {

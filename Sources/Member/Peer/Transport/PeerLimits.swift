@@ -11,6 +11,7 @@ package struct PeerLimits: Sendable {
     /// A stream to a peer is closed when TCP has had no acknowledgement for so long, as behind a new firewall rule. Messages then go by POST, which
     /// uses connections in the other direction.
     package var acknowledgementTimeout = Interval.seconds(2)
+    package var heartbeatInterval: Interval = .milliseconds(100)
     package var dialTimeout = Interval.seconds(5)
     /// Between two attempts to dial; doubled after each that fails, up to the second.
     package var redialDelay = Interval.milliseconds(100)

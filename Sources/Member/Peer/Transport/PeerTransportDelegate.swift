@@ -42,6 +42,8 @@ package protocol PeerTransportDelegate: AnyObject {
     func spare(replacing id: MemberID) -> MemberID?
     /// The member's appends come by a new connection from now on. Some may have gone astray before.
     func appendsBegin(from id: MemberID)
+    /// A long message from the member is still arriving. Called at most once in each heartbeat interval for each stream.
+    func receiving(from id: MemberID)
     /// Why a member with this data directory is refused, if it is. `isConfirmed`: the member's own address has named the directory, and not a request
     /// that anybody can send.
     func judge(_ id: MemberID, incarnation: UInt64, isConfirmed: Bool) -> String?
@@ -69,6 +71,7 @@ extension PeerTransportDelegate {
     package func metSuccessor(_ id: MemberID, _ state: Sitepb.MemberState) {}
     package func spare(replacing id: MemberID) -> MemberID? { nil }
     package func appendsBegin(from id: MemberID) {}
+    package func receiving(from id: MemberID) {}
     package func judge(_ id: MemberID, incarnation: UInt64, isConfirmed: Bool) -> String? { nil }
     package var isLeader: Bool { false }
     package var hasLeader: Bool { false }

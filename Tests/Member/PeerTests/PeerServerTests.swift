@@ -263,6 +263,19 @@ struct PeerServerTests {
         try check([Case(request: wrong, status: 412, body: "cluster ID mismatch\n")], node)
     }
 
+    @Test func `a renewal is repeated, and accepts the late answer to its first attempt`() throws {
+        let a = try Node(1, incarnation: 1)
+        let b = try Node(2, incarnation: 2)
+        a.connect(to: b)
+        b.connect(to: a)
+        try #require(Node.run(a, b) { a.isStreaming(b) && b.isStreaming(a) })
+        a.transport.call(PeerCall(id: 1, to: b.id, .peerLeaseKeepAlive, Bytes("k")))
+        try #require(Node.run(a, b) { b.requests.count >= 2 })
+        b.transport.answer(b.requests[0].token, .body(Bytes("late")))
+        #expect(Node.run(a, b) { a.answers[1] != nil })
+        #expect(a.answers[1] == .body(Bytes("late")))
+    }
+
     @Test func `members ask each other, and hear when there is no answer`() throws {
         let (a, b) = try #require(try Node.pair())
         b.answer = { _ in .body(Bytes("yes")) }

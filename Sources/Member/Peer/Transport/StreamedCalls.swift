@@ -20,8 +20,16 @@ final class StreamedCalls: TimerHandler {
         var bytes: ByteBuffer = .init()
     }
 
+    private struct PendingCall {
+        let call: PeerCall
+        let code: Int
+        let deadline: Instant
+        /// A message may be dropped unnoticed, so the call is sent again at this time. It keeps its number, and the first answer is used.
+        var repeatsAt: Instant
+    }
+
     private unowned let transport: PeerTransport
-    private var asked: [UInt64: (call: PeerCall, deadline: Instant)] = [:]
+    private var asked: [UInt64: PendingCall] = [:]
     private var served: [UInt64: (peer: MemberID, number: UInt64)] = [:]
     private var batches: [MemberID: Batch] = [:]
     /// Random, so that an answer to an earlier process matches no call.
@@ -37,10 +45,11 @@ final class StreamedCalls: TimerHandler {
         guard let code = Self.questions.firstIndex(of: call.question), let link = transport.peers[call.to], link.takesStreamedCalls,
             link.messages.isAttached
         else { return false }
-        // A message may be dropped unnoticed. The leader answers a call about a lease within a second, and it may be repeated.
-        let patience: Interval = call.question == .peerPromote ? transport.limits.callTimeout : transport.limits.acknowledgementTimeout
+        let now: Instant = transport.loop.now
+        // The second of two equal promotions would be refused.
+        let repeatsAt: Instant = call.question == .peerPromote ? .distantFuture : now + transport.limits.acknowledgementTimeout
         next += 1
-        asked[next] = (call, transport.loop.now + patience)
+        asked[next] = PendingCall(call: call, code: code, deadline: now + transport.limits.callTimeout, repeatsAt: repeatsAt)
         append(next, code: code, call.body, for: call.to)
         watchDeadlines()
         return true
@@ -84,7 +93,7 @@ final class StreamedCalls: TimerHandler {
                 next += 1
                 served[next | Self.tokenBit] = (message.from, number)
                 transport.delegate.requested(PeerRequest(token: next | Self.tokenBit, question: Self.questions[code], body: body))
-            } else if asked[number]?.call.to == message.from, let (call, _) = asked.removeValue(forKey: number) {
+            } else if asked[number]?.call.to == message.from, let call = asked.removeValue(forKey: number)?.call {
                 if code == Self.tooLong {
                     transport.callOverHTTP(call)
                 } else {
@@ -106,7 +115,7 @@ final class StreamedCalls: TimerHandler {
     // MARK: Calls without an answer
 
     /// A connection to the peer has broken, or a message to it was dropped.
-    func lost(_ peer: MemberID) { fail("the connection has broken") { call, _ in call.to == peer } }
+    func lost(_ peer: MemberID) { fail("the connection has broken") { $0.call.to == peer } }
 
     private func watchDeadlines() {
         if timer.isNone, !asked.isEmpty { timer = transport.loop.schedule(transport.loop.now + .milliseconds(250), self, tag: 0) }
@@ -114,14 +123,18 @@ final class StreamedCalls: TimerHandler {
 
     func timerFired(_ tag: UInt64, now: Instant) {
         timer = .none
-        fail("no answer has come in time") { _, deadline in deadline <= now }
+        fail("no answer has come in time") { $0.deadline <= now }
+        for (number, pending) in asked where pending.repeatsAt <= now {
+            asked[number]?.repeatsAt = now + transport.limits.acknowledgementTimeout
+            append(number, code: pending.code, pending.call.body, for: pending.call.to)
+        }
         watchDeadlines()
     }
 
-    private func fail(_ reason: String, where isMeant: (PeerCall, Instant) -> Bool) {
-        for (number, (call, deadline)) in asked where isMeant(call, deadline) {
+    private func fail(_ reason: String, where isMeant: (PendingCall) -> Bool) {
+        for (number, pending) in asked where isMeant(pending) {
             asked[number] = nil
-            transport.delegate.answered(call.id, .unreachable(reason))
+            transport.delegate.answered(pending.call.id, .unreachable(reason))
         }
     }
 

@@ -119,7 +119,10 @@ extension Replica {
         continuePromotions(into: &effects)
         promoteByItself()
         monitorVersions(into: &effects)
-        if !monitors.changes.isEmpty { monitors.changes.propose(to: &raft, waitingIn: proposals, applied: positionOfProposals, now: now) }
+        if !monitors.changes.isEmpty {
+            monitors.changes.propose(
+                to: &raft, waitingIn: proposals, applied: positionOfProposals, now: now, electionTimeout: configuration.electionTimeout)
+        }
     }
 
     private mutating func finishProposing(into effects: inout Effects) throws(DamagedDatabase) {

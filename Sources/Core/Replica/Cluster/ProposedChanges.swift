@@ -4,7 +4,7 @@ import Raft
 /// Membership changes whose clients still wait. Each is proposed again when it is lost, as it is if another change is in progress.
 ///
 /// A change must reach the log only once: a second copy could succeed after the client was told that the first was refused. So it is a fenced proposal,
-/// and is repeated only when a fence has overtaken it. A leader that keeps no fences gives no such proof, and gets a copy every second.
+/// and is repeated only when a fence has overtaken it. A leader that keeps no fences gives no such proof, and gets a copy after each election timeout.
 struct ProposedChanges {
     private struct Change {
         /// The request id under which the client waits.
@@ -17,8 +17,6 @@ struct ProposedChanges {
 
     /// Oldest first.
     private var changes: [Change] = []
-
-    private static let retry = Interval.seconds(1)
 
     var isEmpty: Bool { changes.isEmpty }
 
@@ -42,7 +40,9 @@ struct ProposedChanges {
     mutating func forgetUnderWay() { changes.removeAll { $0.bound != nil } }
 
     /// Gives Raft the changes that are due. `applied`: the last entry that is applied here.
-    mutating func propose(to raft: inout RaftNode, waitingIn proposals: borrowing ProposalQueue, applied: LogPosition, now: Instant) {
+    mutating func propose(
+        to raft: inout RaftNode, waitingIn proposals: borrowing ProposalQueue, applied: LogPosition, now: Instant, electionTimeout: Interval
+    ) {
         for position in changes.indices.reversed() where !proposals.isWaiting(changes[position].id) { changes.remove(at: position) }
         // The fence with which the term begins would overtake them.
         guard applied.term == raft.term else { return }
@@ -55,7 +55,7 @@ struct ProposedChanges {
             } else if !raft.isLeader {
                 raft.proposeFence(after: applied.index)
             }
-            changes[position].nextAttempt = now + Self.retry
+            changes[position].nextAttempt = now + electionTimeout
         }
     }
 

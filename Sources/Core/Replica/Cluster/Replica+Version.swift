@@ -28,8 +28,6 @@ struct VersionMonitor {
 
     /// limits.tsv, "version monitor interval".
     static let interval = Interval.seconds(4)
-    /// After this time a round is given up.
-    static let patience = Interval.seconds(15)
 }
 
 /// The leader decides the cluster's version, and sets it through the log.
@@ -47,7 +45,7 @@ extension Replica {
             monitors.versions.proposedUntil = now
             monitors.versions.round = nil
         }
-        if let round = monitors.versions.round, now - round.startedAt < VersionMonitor.patience { return }
+        if let round = monitors.versions.round, now - round.startedAt < configuration.requestTimeout.scaled(by: 2) { return }
         guard monitors.versions.nextRound <= now else { return }
         let isDowngrading = state.membership.downgradeTarget != nil
         let interval = isDowngrading ? min(VersionMonitor.interval, configuration.downgradeCheckInterval) : VersionMonitor.interval

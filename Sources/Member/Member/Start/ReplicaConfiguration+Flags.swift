@@ -106,6 +106,9 @@ extension PeerLimits {
         writeTimeout = flags.raftWriteTimeout
         heartbeatInterval = flags.heartbeatInterval
         acknowledgementTimeout = min(writeTimeout, max(acknowledgementTimeout, flags.electionTimeout.scaled(by: 2)))
+        // Operators raise the election timeout for slow links, as with etcd.
+        dialTimeout = max(dialTimeout, .seconds(1) + flags.electionTimeout)
+        callTimeout = max(callTimeout, .seconds(3) + flags.electionTimeout.scaled(by: 2))
         fit(to: .ofProcess, requestBytes: flags.maxRequestBytes)
     }
 }

@@ -23,7 +23,6 @@ package struct PeerLimits: Sendable {
     package var pipelineConnectionsMax = 4
 
     package var probeInterval = Interval.seconds(4)
-    package var probeTimeout = Interval.seconds(5)
     /// A warning of a peer's wrong clock or slow link is repeated after so long.
     package var warningInterval = Interval.seconds(30)
     package var clockDifferenceMax = Interval.seconds(1)

@@ -17,7 +17,7 @@ final class PeerProbe {
         guard !isRunning else { return }
         isRunning = true
         var request = HTTP1ClientRequest("GET", "/raft/probing")
-        request.deadline = transport.limits.probeTimeout
+        request.deadline = transport.limits.callTimeout
         let started = Clock.now
         transport.client.send(request, to: link.urlsInOrder, bodyBytesMax: 4096) { [weak self] result in
             self?.ended(result, started)

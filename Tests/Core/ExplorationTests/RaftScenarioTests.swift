@@ -10,6 +10,7 @@ import Testing
             ("cluster voters=1,2,3; timeout 1; settle; crash 1; give-up 3", "give-up 2; succeed 2; succeed 3"),
             ("cluster voters=1 joiners=2 pre-vote=off; timeout 1; add-voter 1 2", "announce 2|propose 1 a; timeout 2"),
             ("cluster voters=1,2,3; timeout 1; settle", "propose 1 a; read 1|read 2"),
+            ("cluster voters=1,2; timeout 1; settle; read 2", "retry-reads 2; propose 1 a; read 2"),
             ("cluster voters=1,2; timeout 1; settle", "propose 1 a; lose-store 2; tick 1"),
             ("cluster voters=1 learners=2,3; timeout 1; settle", "takeover 2 2,3; propose 1 a|restart 2"),
             ("cluster voters=1,2 slow-disks=2 appends=small; timeout 1; settle", "set-voters 1 1; propose 1 a; delay|tear 2"),

@@ -1,0 +1,71 @@
+import EtcdBase
+import EtcdWire
+import Raft
+import Replica
+import Testing
+
+@Suite struct SlowMemberTests {
+    @Test func `a follower keeps its leader while its answers wait behind a long message`() throws {
+        let cluster = try TestCluster()
+        let leader = cluster.elect()
+        let follower = cluster.followers[0]
+        cluster.lets = { $0.from != follower.id }
+        for _ in 0..<50 {
+            leader.step(.receiving(from: follower.id), now: cluster.now)
+            cluster.advance(.milliseconds(100))
+        }
+        #expect(follower.status.leader == leader.id)
+        cluster.advance(.seconds(2))
+        #expect(follower.status.leader == .zero)
+    }
+
+    @Test func `a frozen leader is replaced although its long message is still arriving`() throws {
+        let cluster = try TestCluster()
+        let leader = cluster.elect()
+        let followers = cluster.followers
+        cluster.paused = [leader.id]
+        for _ in 0..<22 {
+            for follower in followers { follower.step(.receiving(from: leader.id), now: cluster.now) }
+            cluster.advance(.milliseconds(100))
+        }
+        #expect(followers.contains { $0.status.isLeader })
+    }
+
+    @Test func `a steadily slow disk is stalled only when a sync takes twice as long as usual`() throws {
+        let cluster = try TestCluster()
+        let leader = cluster.elect()
+        let follower = cluster.followers[0]
+        func isStalled(afterMilliseconds time: Int64) throws -> Bool {
+            follower.stallLog()
+            try cluster.write(1, through: leader)
+            cluster.advance(.milliseconds(time))
+            let isStalled = follower.status.isDiskStalled
+            follower.resumeLog(now: cluster.now)
+            cluster.settle()
+            return isStalled
+        }
+        #expect(try [1200, 1200, 1200, 1500, 3000].map(isStalled) == [true, true, false, false, true])
+    }
+
+    @Test func `a snapshot is installed although its transfer has delayed the heartbeats`() throws {
+        var configuration = ReplicaConfiguration()
+        configuration.snapshotCount = 10
+        configuration.catchUpEntries = 5
+        let cluster = try TestCluster(3, configuration)
+        let leader = cluster.elect()
+        let follower = cluster.followers[0]
+        cluster.cutOff = [follower.id]
+        try cluster.write(60, through: leader)
+        cluster.heldSnapshots = []
+        cluster.cutOff = []
+        let isSending = cluster.wait { cluster.heldSnapshots?.isEmpty == false }
+        cluster.lets = { $0.to != follower.id }
+        let hasGivenUp = cluster.wait { follower.status.leader == .zero }
+        try #require(isSending && hasGivenUp)
+        cluster.deliverSnapshots()
+        cluster.heldSnapshots = []
+        cluster.lets = { _ in true }
+        #expect(try cluster.value("key", at: follower) == "59")
+        #expect(cluster.heldSnapshots?.isEmpty == true)
+    }
+}

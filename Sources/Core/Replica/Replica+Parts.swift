@@ -67,6 +67,7 @@ extension Replica {
         usage.tick(now: now)
         superviseMembers(into: &effects)
         forgetSharedEntries()
+        for responses in effects.responses { responses.releaseUnusedMemory() }
     }
 
     /// When `flush` has to be called even if nothing else happens.

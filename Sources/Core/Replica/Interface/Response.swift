@@ -245,6 +245,12 @@ package final class ResponseBuilder {
         return ResponseBatches(full: finished[...], last: batch.responses.isEmpty ? nil : takeBlock())
     }
 
+    /// Frees a large empty buffer. Otherwise each idle client loop would hold as much memory as its last responses.
+    func releaseUnusedMemory() {
+        guard bytes.isEmpty, bytes.capacity > 8 << 10 else { return }
+        bytes.removeAll(keepingCapacity: false)
+    }
+
     private func takeBlock() -> ResponseBatch {
         let expected = min(bytes.count, Self.blockBytes)
         handedOver += bytes.count

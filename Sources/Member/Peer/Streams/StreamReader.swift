@@ -50,6 +50,7 @@ final class StreamReader: HTTP1ClientHandler, TimerHandler {
             "GET", "\(kind.endpoint)/\(identity.memberID.hex)", headers: link.requestHeaders)
         request.headTimeout = transport.limits.dialTimeout
         request.silenceTimeout = transport.limits.readTimeout
+        request.allowsForRoundTrips = true
         response = nil
         refusalText.removeAll()
         messages = MessageStreamCodec.Decoder(limits: transport.limits.codec)

@@ -97,7 +97,9 @@ final class StreamWriter {
     /// Lets the peer distinguish a quiet link from a broken one. It goes out every time: a message just before it says nothing about the time after
     /// it (`PeerLink.isHeard`).
     func beat() {
-        guard isAttached else { return }
+        guard let handle else { return }
+        // The limit depends on the round trip, which grows while a transfer fills the queue of a slow link.
+        transport.server?.limitUnacknowledged(of: handle, to: transport.limits.acknowledgementTimeout)
         switch kind {
         case .message: MessageStreamCodec.encodeLinkHeartbeat(into: &pending)
         case .append: AppendStreamCodec.encodeLinkHeartbeat(into: &pending)

@@ -101,7 +101,7 @@ extension PeerTransport {
         }
         guard isDue else { return }
         var question = HTTP1ClientRequest("GET", peer.program == .upstream ? "/members" : PeerRoute.of(.peerState).path)
-        question.deadline = limits.callTimeout
+        question.limitSilence(to: limits.callTimeout)
         client.send(question, to: Array(urls.prefix(4)), bodyBytesMax: limits.callResponseBytesMax) { [weak self] result in
             guard let self, !isClosed else { return }
             noteDetails(in: try? result.get(), of: peer)

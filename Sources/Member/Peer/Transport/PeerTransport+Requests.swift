@@ -78,7 +78,7 @@ extension PeerTransport {
             return done(.failure(HTTP1ClientFailure(.connect, "member \(call.to.hex) is not known")))
         }
         var request = PeerTransport.request(call, identity)
-        request.deadline = limits.callTimeout
+        request.limitSilence(to: limits.callTimeout)
         // The second of two equal promotions is refused; the other questions may be asked again.
         let isRepeatable = call.question != .peerPromote
         client.send(request, to: peer.urlsInOrder, bodyBytesMax: limits.callResponseBytesMax, isRepeatable: isRepeatable) {

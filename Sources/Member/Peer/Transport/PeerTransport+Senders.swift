@@ -65,7 +65,7 @@ extension PeerTransport {
             return
         }
         var question = HTTP1ClientRequest("GET", "/members")
-        question.deadline = limits.callTimeout
+        question.limitSilence(to: limits.callTimeout)
         client.send(question, to: [url]) { [weak self] result in
             guard let self else { return }
             if let members = members(in: result) { concluded(id, members) } else { ask(urls.dropFirst(), about: id, claimed) }

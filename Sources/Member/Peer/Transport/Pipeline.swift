@@ -36,6 +36,7 @@ final class Pipeline {
         request.headTimeout = limits.readTimeout
         request.stallTimeout = limits.writeTimeout
         request.silenceTimeout = limits.readTimeout
+        request.allowsForRoundTrips = true
         let url = link.urlsInOrder.first
         // Nothing is sent twice here, since a proposal that arrives twice would be applied twice. Raft repeats what must arrive.
         transport.client.send(request, to: url.map { [$0] } ?? [], isRepeatable: false) { [weak self] result in

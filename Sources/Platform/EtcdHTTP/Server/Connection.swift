@@ -305,7 +305,8 @@ final class Connection: EventHandler, TimerHandler {
 
     /// TCP_USER_TIMEOUT (RFC 5482).
     func limitUnacknowledged(to time: Interval) {
-        Socket.setOption(stream.descriptor, Int32(IPPROTO_TCP), TCP_USER_TIMEOUT, Int32(clamping: time.milliseconds))
+        let limit: Interval = max(time, statistics?.roundTrip.scaled(by: 16) ?? .zero)
+        Socket.setOption(stream.descriptor, Int32(IPPROTO_TCP), TCP_USER_TIMEOUT, Int32(clamping: limit.milliseconds))
     }
 
     /// The kernel would keep what a full socket holds for minutes after it is closed.

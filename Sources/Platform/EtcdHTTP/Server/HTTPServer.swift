@@ -276,7 +276,8 @@ package final class HTTPServer: TurnHandler, TimerHandler {
     /// Whether the stream's connection has output queued in the kernel, and the client is receiving it.
     package func isSendingBacklog(_ handle: StreamHandle) -> Bool { stream(handle)?.connection?.isSendingBacklog() ?? false }
 
-    /// Closes the stream's connection when what was sent on it has not been acknowledged for so long.
+    /// Closes the stream's connection when what was sent on it has not been acknowledged for so long, or for 16 current round trips if
+    /// they take longer. That leaves time for about three retransmissions.
     package func limitUnacknowledged(of handle: StreamHandle, to time: Interval) { stream(handle)?.connection?.limitUnacknowledged(to: time) }
 
     /// The user whom the connection's certificate names, if that counts for this call (`ServerStream.isOfCertificateOwner`); else empty.

@@ -89,15 +89,17 @@ struct AdditionWait {
         let urls: [TransportURL] = flags.initialCluster.filter { $0.name != flags.name }.flatMap(\.peerURLs)
         var lists: [[ClusterMember]] = []
         var request: HTTP1ClientRequest = HTTP1ClientRequest("GET", "/members")
-        request.lookupTimeout = .seconds(2)
-        request.deadline = .seconds(2)
+        let timeout: Interval = max(.seconds(2), flags.peerDialTimeout)
+        request.lookupTimeout = timeout
+        request.connectTimeout = timeout
+        request.limitSilence(to: timeout, total: timeout.scaled(by: 5))
         for url in urls {
             client.send(request, to: [url]) { outcome in
                 guard let response = try? outcome.get(), response.status == 200 else { return lists.append([]) }
                 lists.append((try? [ClusterMember](membersJSON: response.body.span)) ?? [])
             }
         }
-        let limit: Instant = Clock.now + .seconds(4)
+        let limit: Instant = Clock.now + timeout.scaled(by: 6)
         while Clock.now < limit, lists.count < urls.count, !lists.joined().contains(where: isOwn) { loop.turn(until: limit) }
         if let members = lists.first(where: { $0.contains(where: isOwn) }) { return .listed(members) }
         return lists.joined().isEmpty ? .noAnswer : .unlisted

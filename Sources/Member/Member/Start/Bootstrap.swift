@@ -265,7 +265,7 @@ struct Bootstrap<Peers: RemotePeers> {
     private func listedMembers(of clusterID: ClusterID) throws(StartError) -> [ClusterMember] {
         let urls: [String] = flags.initialCluster.filter { $0.name != flags.name }.flatMap(\.peerURLs).map(\.text)
         do throws(StartError) {
-            let cluster: RemoteCluster = try RemoteCluster.fetch(from: urls, through: peers, timeout: .seconds(1), logger: nil)
+            let cluster: RemoteCluster = try RemoteCluster.fetch(from: urls, through: peers, timeout: flags.peerDialTimeout, logger: nil)
             return cluster.id == clusterID ? cluster.members : []
         } catch {
             guard flags.joinsWhenAdded else { return [] }

@@ -5,7 +5,7 @@ import Peer
 
 /// Requests to other members' peer addresses at start, each with a time limit.
 protocol RemotePeers {
-    /// GET `path` at the peer address `url`.
+    /// GET `path` at the peer address `url`. `timeout` limits the time to connect, and each silence afterwards.
     func get(_ path: String, at url: String, timeout: Interval) -> Result<RemoteAnswer, RemoteFailure>
 }
 
@@ -32,7 +32,8 @@ struct HTTPRemotePeers: RemotePeers {
             return .failure(RemoteFailure(description: error.reason))
         }
         var request = HTTP1ClientRequest("GET", path)
-        request.deadline = timeout
+        request.connectTimeout = timeout
+        request.limitSilence(to: timeout, total: timeout.scaled(by: 5))
         switch PooledHTTPClient.sendNow(request, to: [address], dialer: dialer) {
         case .failure(let failure):
             let isClosed: Bool = failure.kind == .closed && url.hasPrefix("https")

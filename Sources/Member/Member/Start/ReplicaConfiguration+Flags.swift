@@ -98,6 +98,11 @@ extension HTTPLimits {
     }
 }
 
+extension EtcdConfiguration {
+    /// The time that upstream etcd allows for connecting to a peer.
+    var peerDialTimeout: Interval { .seconds(1) + electionTimeout }
+}
+
 extension PeerLimits {
     init(_ flags: EtcdConfiguration, connections: Int) {
         self.init()
@@ -107,7 +112,7 @@ extension PeerLimits {
         heartbeatInterval = flags.heartbeatInterval
         acknowledgementTimeout = min(writeTimeout, max(acknowledgementTimeout, flags.electionTimeout.scaled(by: 2)))
         // Operators raise the election timeout for slow links, as with etcd.
-        dialTimeout = max(dialTimeout, .seconds(1) + flags.electionTimeout)
+        dialTimeout = max(dialTimeout, flags.peerDialTimeout)
         callTimeout = max(callTimeout, .seconds(3) + flags.electionTimeout.scaled(by: 2))
         fit(to: .ofProcess, requestBytes: flags.maxRequestBytes)
     }

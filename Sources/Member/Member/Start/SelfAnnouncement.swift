@@ -45,8 +45,6 @@ struct SelfAnnouncement<Peers: RemotePeers> {
         init(_ text: String) { self.text = text }
     }
 
-    private static var answerTimeout: Interval { .seconds(1) }
-
     /// Returns when this member may start, however long that takes.
     mutating func run(in pod: PodLink? = nil) throws -> Outcome {
         let loop = try EventLoop()
@@ -92,7 +90,7 @@ struct SelfAnnouncement<Peers: RemotePeers> {
         var isRefused: Bool = false
         for url in otherURLs {
             let answer: RemoteCluster
-            do throws(RemoteFailure) { answer = try RemoteCluster.ask(url, peers, Self.answerTimeout).get() } catch {
+            do throws(RemoteFailure) { answer = try RemoteCluster.ask(url, peers, flags.peerDialTimeout).get() } catch {
                 failures.append("\(url): \(error)")
                 isRefused = isRefused || error.isOfTLS
                 continue
@@ -140,7 +138,7 @@ struct SelfAnnouncement<Peers: RemotePeers> {
     /// Another process that serves this member's address is a member which has its data. This member does not listen there yet.
     private mutating func refuseTwin() throws(Obstacle) {
         for url in ownURLs {
-            guard case .success = RemoteCluster.ask(url, peers, Self.answerTimeout) else { continue }
+            guard case .success = RemoteCluster.ask(url, peers, flags.peerDialTimeout) else { continue }
             hasTwin = true
             throw Obstacle(
                 "another member answers at \(url), the address of this one: correct --initial-advertise-peer-urls, or stop the other member")

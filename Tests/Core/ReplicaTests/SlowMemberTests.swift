@@ -19,6 +19,20 @@ import Testing
         #expect(follower.status.leader == .zero)
     }
 
+    @Test(arguments: [3, 5])
+    func `a forwarded renewal needs no round of heartbeats only if its sender and the leader are a majority`(voters: Int) throws {
+        let cluster = try TestCluster(voters)
+        let leader = cluster.elect()
+        let follower = cluster.followers[0]
+        let grant = Etcdserverpb.LeaseGrantRequest.with { ($0.id, $0.ttl) = (7, 60) }
+        _ = try cluster.call(leader, .leaseGrant, grant, Etcdserverpb.LeaseGrantResponse.self)
+        cluster.advance(.seconds(1))
+        cluster.lets = { $0.kind != .heartbeatResponse }
+        let ticket = cluster.send(follower, .leaseKeepAlive, Etcdserverpb.LeaseKeepAliveRequest.with { $0.id = 7 })
+        cluster.advance(.milliseconds(200))
+        #expect(try follower.stream(ticket, Etcdserverpb.LeaseKeepAliveResponse.self).map(\.ttl) == (voters == 3 ? [60] : []))
+    }
+
     @Test func `a frozen leader is replaced although its long message is still arriving`() throws {
         let cluster = try TestCluster()
         let leader = cluster.elect()

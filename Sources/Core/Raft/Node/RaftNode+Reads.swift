@@ -117,7 +117,12 @@ extension RaftNode {
     /// majority, no later leader was elected before the reads began, which is all that a round of heartbeats would show. No clock is involved.
     private func confirmsLeader(_ request: borrowing Message) -> Bool {
         guard isStepConfirmed, case .senderTerm(let senderTerm) = request.detail else { return false }
-        return senderTerm == term && membership.areMajority(id, request.from)
+        return isLeadershipConfirmed(by: request.from, in: senderTerm)
+    }
+
+    /// Whether this member is the leader of `senderTerm`, and forms a majority with `sender`.
+    package func isLeadershipConfirmed(by sender: MemberID, in senderTerm: Term) -> Bool {
+        isLeader && senderTerm == term && sender != id && membership.areMajority(id, sender)
     }
 
     mutating func handleReadResponse(_ message: borrowing Message) {

@@ -20,6 +20,8 @@ struct ForwardedLeaseCall {
     let deadline: Instant
     let isFromPeer: Bool
     let isRenewal: Bool
+    /// Only a renewal from another member has one.
+    let sender: SenderTerm?
 
     init(_ origin: WaitingRequest, revision: Int64, committed: LogIndex, now: Instant, timeout: Interval) throws(CallError) {
         let method = origin.request.method
@@ -34,6 +36,7 @@ struct ForwardedLeaseCall {
             (lease, withKeys) = (LeaseID(request.id), request.keys)
         }
         (self.origin, self.revision, self.committed, self.isFromPeer, self.isRenewal) = (origin, revision, committed, isFromPeer, isRenewal)
+        sender = method == .peerLeaseKeepAlive ? try? SenderTerm.decode(message) : nil
         (arrival, deadline) = (now, now + timeout)
     }
 
@@ -41,9 +44,12 @@ struct ForwardedLeaseCall {
     var loop: UInt8 { origin.loop }
 
     /// What the leader is asked.
-    var question: (method: RequestMethod, body: Bytes) {
+    func question(from sender: SenderTerm) -> (method: RequestMethod, body: Bytes) {
         guard isRenewal else { return (.peerLeaseTimeToLive, LeaseInternal.request(lease, withKeys: withKeys)) }
-        return (.peerLeaseKeepAlive, Etcdserverpb.LeaseKeepAliveRequest.with { $0.id = lease.rawValue }.encoded())
+        var body = ByteBuffer(capacity: 64)
+        Etcdserverpb.LeaseKeepAliveRequest.with { $0.id = lease.rawValue }.encode(into: &body)
+        sender.encode(into: &body)
+        return (.peerLeaseKeepAlive, Bytes(body.freeze()))
     }
 
     // MARK: Permissions

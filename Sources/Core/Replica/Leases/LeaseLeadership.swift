@@ -5,7 +5,7 @@ import Raft
 /// What keeps leases right across a change of the leader. Owned by the replica's thread.
 ///
 /// A leader answers a renewal only if a majority has confirmed it in a round of heartbeats that began at most half a tick before the renewal came.
-/// Its successor is elected after that round, and so need not lengthen leases by more than a tick.
+/// Its successor is elected after that round, and so need not lengthen leases by more than a tick. A `SenderTerm` can replace the round.
 struct LeaseLeadership {
     /// The deadlines that a new leader asks its predecessor for.
     private struct Inheritance {

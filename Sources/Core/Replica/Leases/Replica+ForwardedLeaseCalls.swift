@@ -45,7 +45,7 @@ extension Replica {
         switch leaseCalls.nextStep(of: number, hasOtherLeader: raft.leader != .zero && raft.leader != configuration.memberID, now: now) {
         case .wait: break
         case .askLeader:
-            let (method, body) = call.question
+            let (method, body) = call.question(from: SenderTerm(member: configuration.memberID, term: raft.term))
             monitors.calls.ask(raft.leader, method, body, for: .lease(number), into: &effects)
         case .giveUp: call.giveUp(hasLeader: raft.leader != .zero, effects.responses[Int(call.loop)])
         }
@@ -91,6 +91,7 @@ extension Replica {
 
     private mutating func mayAnswer(_ call: ForwardedLeaseCall) -> Bool {
         guard call.isRenewal else { return !isInheritingLeases }
+        if let sender = call.sender, raft.isLeadershipConfirmed(by: sender.member, in: sender.term) { return true }
         return raft.isOnlyVoter || leaseLeadership.mayRenew(arrival: call.arrival)
     }
 

@@ -53,7 +53,7 @@ def gateway_serves_its_first_client_and_checks_a_distant_member(hosts: Hosts) ->
     hosts.far.spawn("proxy", paths.PROXY, "gateway", f"--listen-addr={hosts.proxy}", hosts.endpoints)
     hosts.far.wait_for("proxy", "ready to proxy client requests")
     assert "etcdserver" in hosts.request(hosts.proxy, "/version")
-    hosts.far.wait_for("proxy", "the members answer the gateway's status checks")
+    hosts.far.wait_for("proxy", "following the cluster's list of members")
 
 
 def http_proxy_reaches_a_distant_member(hosts: Hosts) -> None:

@@ -120,10 +120,28 @@ def confd_downloads_a_large_v2_value(hosts: Hosts) -> None:
         until(lambda: output.read_text() == VALUE, "the file")
 
 
+def confd_does_not_download_unchanged_values_again(hosts: Hosts) -> None:
+    for key, value in {"/app/large": VALUE, "/app/a": "first", "/app/b": "other"}.items():
+        hosts.etcdctl("put", key, value)
+    hosts.link(Link(round_trip=0.3))
+    with Confd(hosts.far.directory, "--backend=etcdv3", f"--node={hosts.member.endpoint}") as confd:
+        output = confd.resource("all", '{{range gets "/app/*"}}{{.Value}} {{end}}', keys=["/app"])
+        confd.prefix = hosts.far.prefix
+        confd.start("--watch", no_proxy="*", NO_PROXY="*")
+        until(lambda: output.read_text().split() == ["first", "other", VALUE], "the file")
+        hosts.etcdctl("put", "/app/a", "second")
+        until(lambda: output.read_text().split() == ["second", "other", VALUE], "the change")
+        before = hosts.network.carried([hosts.near], [hosts.far])
+        hosts.etcdctl("del", "/app/b")
+        until(lambda: output.read_text().split() == ["second", VALUE], "the deletion")
+        assert hosts.network.carried([hosts.near], [hosts.far]) - before < len(VALUE)
+
+
 Scenario = Callable[[Hosts], None]
 SCENARIOS: list[Scenario] = [
     export_and_import_transfer_a_large_value,
     confd_downloads_a_large_v2_value,
+    confd_does_not_download_unchanged_values_again,
     snapshot_save_and_lock_reach_a_distant_member,
     gateway_serves_its_first_client_and_checks_a_distant_member,
     http_proxy_reaches_a_distant_member,

@@ -76,6 +76,9 @@ package final class RangeMirror: WatchReceiver, TimerHandler {
     /// The keys are being loaded, and some have come.
     package var hasPartialLoad: Bool { load?.hasBegun == true }
 
+    /// The watch has not broken since the copy was loaded or compared, so the cluster has not been restored since then.
+    package var isUninterrupted: Bool { watcher != nil && watcher?.connection === followed }
+
     /// Nothing is reported any more.
     package func cancel() {
         (report, onOvertaken) = (nil, nil)

@@ -11,6 +11,8 @@ final class V3KeySource: KeySource {
     /// Since when reads have found no connection.
     private var unreachableSince: Instant?
     private var mirrors: [KeysPath: RangeMirror] = [:]
+    /// Only for the paths that were loaded over a slow link.
+    private var values: [KeysPath: MirroredValues] = [:]
     /// The default of --max-txn-ops, until a member refuses so many.
     private var rangesMax = 128
 
@@ -28,7 +30,10 @@ final class V3KeySource: KeySource {
         configuration.silence = SilenceLimits()
         channel = Channel(loop, configuration)
         self.settings = settings
-        channel.onReady = { [unowned self] _ in unreachableSince = nil }
+        channel.onReady = { [unowned self] _ in
+            unreachableSince = nil
+            for path in values.keys { values[path]?.isTrusted = false }
+        }
     }
 
     func close() { channel.close() }
@@ -64,25 +69,49 @@ final class V3KeySource: KeySource {
         let batch = paths.prefix(rangesMax)
         var options = GetOptions()
         options.revision = reading.revision
-        let request = Etcdserverpb.TxnRequest.with { $0.success = batch.map { Operation.get($0.range, options).message } }
+        let known: [KeysPath: MirroredValues] = values.filter { $0.value.isTrusted && batch.contains($0.key) }
+        var request = Etcdserverpb.TxnRequest()
+        for path in batch {
+            let whole: Etcdserverpb.RangeRequest = options.request(path.range)
+            for range in known[path]?.requests(replacing: whole) ?? [whole] { request.success.append(.with { $0.request = .requestRange(range) }) }
+        }
         channel.unary(.txn, request.encoded(), deadline: deadline, silenceMax: silenceMax, repeatable: true) { [self] outcome in
             do throws(ClientError) {
-                let more = Self.adding(try Etcdserverpb.TxnResponse(answer: outcome), for: batch, to: reading)
+                let response = try Etcdserverpb.TxnResponse(answer: outcome)
+                let isStillTrusted: Bool = known.allSatisfy { path, copy in
+                    values[path]?.isTrusted == true && values[path]?.loadedAt == copy.loadedAt && mirrors[path]?.isUninterrupted == true
+                }
+                guard isStillTrusted, let more = Self.adding(response, for: batch, known: known, to: reading) else {
+                    for path in known.keys { values[path]?.isTrusted = false }
+                    return collect(paths, into: reading, deadline: deadline, silenceMax: silenceMax, done)
+                }
                 collect(paths[batch.endIndex...], into: more, deadline: deadline, silenceMax: silenceMax, done)
             } catch {
-                guard error.known == .tooManyOps, batch.count > 1 else { return done(.failure(error)) }
-                rangesMax = batch.count / 2
+                guard error.known == .tooManyOps, batch.count + known.count > 1 else { return done(.failure(error)) }
+                if batch.count > 1 { rangesMax = batch.count / 2 } else { values = [:] }
                 collect(paths, into: reading, deadline: deadline, silenceMax: silenceMax, done)
             }
         }
     }
 
-    private static func adding(_ response: Etcdserverpb.TxnResponse, for paths: ArraySlice<KeysPath>, to reading: KeysReading) -> KeysReading {
+    /// Nil if `known` lacks a value that the response omits.
+    private static func adding(
+        _ response: Etcdserverpb.TxnResponse, for paths: ArraySlice<KeysPath>, known: [KeysPath: MirroredValues], to reading: KeysReading
+    ) -> KeysReading? {
         var reading = reading
         if reading.revision == 0 { reading.revision = response.header?.revision ?? 0 }
-        for (path, result) in zip(paths, response.responses) {
-            guard case .responseRange(let range)? = result.response else { continue }
-            for pair in range.kvs where path.contains(pair.key) {
+        var results: ArraySlice<Etcdserverpb.ResponseOp> = response.responses[...]
+        func nextRows() -> [Mvccpb.KeyValue] {
+            guard case .responseRange(let range)? = results.popFirst()?.response else { return [] }
+            return range.kvs
+        }
+        for path in paths {
+            var rows: [Mvccpb.KeyValue] = nextRows()
+            if let copy = known[path] {
+                guard let whole = copy.complete(rows, newer: nextRows()) else { return nil }
+                rows = whole
+            }
+            for pair in rows where path.contains(pair.key) {
                 reading.entries.append(KeysReading.Entry(key: pair.key, value: pair.value, revision: pair.modRevision))
             }
         }
@@ -95,6 +124,7 @@ final class V3KeySource: KeySource {
 
     func use(_ paths: Set<KeysPath>, listener: KeysListener?) {
         for path in mirrors.keys where listener == nil || !paths.contains(path) { mirrors.removeValue(forKey: path)?.cancel() }
+        values = values.filter { mirrors[$0.key] != nil }
         guard let listener else { return }
         // Each mirror asks the cluster whether it is up to date: together at most 20 times a second.
         let pause = max(.seconds(1), Interval.milliseconds(50).scaled(by: Int64(paths.count)))
@@ -102,10 +132,15 @@ final class V3KeySource: KeySource {
             let notice = { (events: [Mvccpb.Event]) in if events.contains(where: { path.contains($0.kv?.key ?? []) }) { listener.changed(path) } }
             mirrors[path] = RangeMirror(channel, path.range, confirmEvery: pause) { [unowned self] update in
                 switch update {
-                case .loaded: listener.changed(path)
-                case .changed(let events, _): notice(events)
+                case .loaded(let rows, let revision):
+                    values[path] = channel.allowance > .zero ? MirroredValues(rows, revision: revision) : nil
+                    listener.changed(path)
+                case .changed(let events, let revision):
+                    values[path]?.apply(events, revision: revision)
+                    notice(events)
                 case .confirmed: listener.health(nil)
                 case .failed(let error):
+                    values[path] = nil
                     listener.health(failure(channel.hasMember ? error.description : channel.unavailableText, isFault: error.isLoginRejected))
                 }
             }

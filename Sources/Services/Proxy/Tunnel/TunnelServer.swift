@@ -14,7 +14,7 @@ final class TunnelServer: EventHandler, TimerHandler {
     static let patience = Interval.seconds(3)
     /// After this time the next member is tried, while the earlier attempts continue.
     static let attemptDelay: Interval = .seconds(1)
-    /// The same limit as in etcd's gateway.
+    /// Covers the first four retransmissions of a connection request.
     static let connectTimeout: Interval = .seconds(30)
     /// How long connections stay at an unfit member. Ending them fails their calls, which one late answer must not cause.
     static let unfitTime: Interval = .seconds(2)

@@ -113,11 +113,11 @@ final class ConnectionProgress {
     }
 
     /// Adds the allowance of another connection's transfer. A connection that competes with that transfer may lose several packets in a row, and
-    /// TCP doubles its pause each time.
+    /// TCP doubles its pause each time. Small requests do not get that time, because they are cheap to send to another member.
     func allowance(now: Instant, sharing shared: Interval) -> Interval {
         let own: Interval = allowance(now: now)
         let whenStarved: Interval = own + shared + min(shared, Self.memory).scaled(by: 6)
-        let competes: Bool = kernel?.hasUndeliveredData == true || now < transfer.upperBound + whenStarved
+        let competes: Bool = writtenBytes - deliveredBytes >= Self.transferBytesMin || now < transfer.upperBound + whenStarved
         return competes ? whenStarved : own + shared
     }
 

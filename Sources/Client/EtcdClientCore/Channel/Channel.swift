@@ -291,6 +291,11 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
     /// Whether a member gets new calls only when all others are slow too. Its open calls stay.
     package func markSlow(_ endpoint: Endpoint, _ isSlow: Bool) { for link in links where link.endpoint == endpoint { link.isSlow = isSlow } }
 
+    /// Whether the connection's member is slow, and another member that takes calls is not.
+    package func hasFasterMember(than connection: GRPCClientConnection?) -> Bool {
+        links.contains { $0.isSlow && $0.isOver(connection) } && links.contains { !$0.isSlow && !$0.isLeftOut && $0.usable != nil }
+    }
+
     /// Whether a long call should move: its member is left out, or no longer listed, and another can take it.
     package func hasBetterMember(than connection: GRPCClientConnection?) -> Bool {
         (links.filter(\.isLeftOut) + retired).contains { $0.isOver(connection) } && links.contains { !$0.isLeftOut && $0.usable != nil }

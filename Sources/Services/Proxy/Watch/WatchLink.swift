@@ -60,6 +60,8 @@ final class WatchLink {
     // Time.
     /// How long the member's answers may currently be delayed. It is added to every patience.
     var delay: Interval = .zero
+    /// The stream does not leave a slow member before this time.
+    var staysUntil: Instant = .init(nanoseconds: .min)
     /// Since when no member has answered.
     private(set) var lostSince: Instant?
     private(set) var lossText = ""

@@ -177,7 +177,16 @@ final class WatchRelay: TurnHandler, TimerHandler {
         } else {
             isRead = watches.received(link, message)
         }
-        if !isRead { call.end(GRPCStatus(code: GRPCCode.internal, message: "a member's response to a watch cannot be read")) }
+        guard isRead else { return call.end(GRPCStatus(code: GRPCCode.internal, message: "a member's response to a watch cannot be read")) }
+        if channel.hasFasterMember(than: call.connection) { leaveSlowMember(link, call) }
+    }
+
+    /// Called only between two responses, so that a large event is not downloaded twice.
+    private func leaveSlowMember(_ id: WatchLink.ID, _ call: GRPCClientCall) {
+        guard let link = watches.link(id), link.staysUntil <= channel.loop.now else { return }
+        link.staysUntil = channel.loop.now + watches.limits.moveInterval
+        link.noteMember()
+        call.end(GRPCStatus(code: GRPCCode.unavailable, message: "the member is slower than another member"))
     }
 
     fileprivate func ended(_ status: GRPCStatus, _ link: WatchLink.ID, on call: GRPCClientCall) {

@@ -1,3 +1,4 @@
+import CEtcdSystem
 import EtcdBase
 import EtcdPlatform
 
@@ -154,6 +155,7 @@ package final class GRPCClientConnection: EventHandler, TimerHandler {
 
     private func connected() {
         if let error = Socket.connectError(stream.descriptor, address) { return close("connect: \(error.reason.goText)") }
+        Socket.setOption(stream.descriptor, Int32(IPPROTO_TCP), TCP_NOTSENT_LOWAT, Int32(limits.writeAheadBytes))
         state = .handshaking
         session = HTTP2ClientSession(self)
         guard session != nil else { return close("out of memory") }

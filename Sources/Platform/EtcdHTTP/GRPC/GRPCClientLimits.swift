@@ -10,8 +10,9 @@ package struct GRPCClientLimits: Sendable {
     package var connectionWindowBytes: Int32 = 16 << 20
     /// A connection is replaced after so many calls, before HTTP/2 runs out of stream ids.
     package var callsPerConnectionMax = 1_000_000_000
-    /// Encoded bytes made ahead of what the socket takes.
-    package var writeAheadBytes = 256 << 10
+    /// Encoded bytes made ahead of what the socket takes, and the limit of the unsent bytes in the socket. A small request, such as a lease
+    /// renewal, waits behind both during an upload.
+    package var writeAheadBytes = 32 << 10
 
     /// Calls that are reset at once, and in each second after that. Half of what a member of ours allows.
     package var resetBurst = 10_000

@@ -24,6 +24,8 @@ final class StreamWriter {
 
     private var transport: PeerTransport { link.transport }
     var isAttached: Bool { handle != nil }
+    /// Whether a new message would wait behind earlier data that the peer is still receiving. Costs a system call.
+    var hasBacklog: Bool { handle.flatMap { transport.server?.isSendingBacklog($0) } ?? false }
 
     // MARK: Connection
 

@@ -23,7 +23,7 @@ final class StreamedCalls: TimerHandler {
     private struct PendingCall {
         let call: PeerCall
         let code: Int
-        let deadline: Instant
+        let sentAt: Instant
         /// A message may be dropped unnoticed, so the call is sent again at this time. It keeps its number, and the first answer is used.
         var repeatsAt: Instant
     }
@@ -49,7 +49,7 @@ final class StreamedCalls: TimerHandler {
         // The second of two equal promotions would be refused.
         let repeatsAt: Instant = call.question == .peerPromote ? .distantFuture : now + transport.limits.acknowledgementTimeout
         next += 1
-        asked[next] = PendingCall(call: call, code: code, deadline: now + transport.limits.callTimeout, repeatsAt: repeatsAt)
+        asked[next] = PendingCall(call: call, code: code, sentAt: now, repeatsAt: repeatsAt)
         append(next, code: code, call.body, for: call.to)
         watchDeadlines()
         return true
@@ -123,12 +123,24 @@ final class StreamedCalls: TimerHandler {
 
     func timerFired(_ tag: UInt64, now: Instant) {
         timer = .none
-        fail("no answer has come in time") { $0.deadline <= now }
+        fail("no answer has come in time") { $0.sentAt + transport.limits.callTimeout <= now }
+        bypassBacklogs(now: now)
         for (number, pending) in asked where pending.repeatsAt <= now {
             asked[number]?.repeatsAt = now + transport.limits.acknowledgementTimeout
             append(number, code: pending.code, pending.call.body, for: pending.call.to)
         }
         watchDeadlines()
+    }
+
+    /// A large forwarded write can block the stream for longer than a lease lasts, so waiting lease calls move to their own connections.
+    private func bypassBacklogs(now: Instant) {
+        for link in transport.peers.values where link.messages.hasBacklog {
+            for (number, pending) in asked where pending.call.to == link.id && pending.call.question != .peerPromote {
+                guard now - pending.sentAt >= transport.limits.heartbeatInterval else { continue }
+                asked[number] = nil
+                transport.callOverHTTP(pending.call)
+            }
+        }
     }
 
     private func fail(_ reason: String, where isMeant: (PendingCall) -> Bool) {

@@ -61,6 +61,22 @@ import Testing
         #expect(try [1200, 1200, 1200, 1500, 3000].map(isStalled) == [true, true, false, false, true])
     }
 
+    @Test func `proxies are told to avoid a steadily slow disk if the other disks are fast`() throws {
+        let cluster = try TestCluster()
+        let leader = cluster.elect()
+        let follower = cluster.followers[0]
+        for _ in 0..<4 {
+            follower.stallLog()
+            try cluster.write(1, through: leader)
+            cluster.advance(.milliseconds(1200))
+            let ticket = follower.send(.status, TrackedCall.statusRequest, loop: 0, now: cluster.now)
+            cluster.settle()
+            #expect(try follower.answer(ticket, Etcdserverpb.StatusResponse.self)?.errors.count == 1)
+            follower.resumeLog(now: cluster.now)
+            cluster.settle()
+        }
+    }
+
     @Test func `a snapshot is installed although its transfer has delayed the heartbeats`() throws {
         var configuration = ReplicaConfiguration()
         configuration.snapshotCount = 10

@@ -16,6 +16,11 @@ struct DiskWatch {
     private var lastSyncTime: Interval = .zero
     /// The shorter of the last two syncs, so that a single stall does not raise it.
     private var usualSyncTime: Interval = .zero
+    /// An uncommitted entry, and when this member got it.
+    private var timedEntry: (index: LogIndex, since: Instant)?
+    /// How long the cluster took to commit the last such entry.
+    private var quorumTime: Interval = .zero
+    private var lastIndexAtTick: LogIndex = .zero
     /// Since when a commit of the database is awaited, without any that has ended.
     private var commitAwaitedSince: Instant?
     /// The database may be on another disk than the log. Writes go on without it, snapshots and defragmentations do not.
@@ -53,6 +58,21 @@ struct DiskWatch {
         commitAwaitedSince = awaitsCommit ? commitAwaitedSince ?? now : nil
         isDatabaseStalled = commitAwaitedSince.map { now - $0 >= .seconds(10) } ?? false
     }
+
+    /// With every tick.
+    mutating func timeQuorum(lastIndex: LogIndex, committed: LogIndex, now: Instant) {
+        if let timedEntry, timedEntry.index <= lastIndex {
+            quorumTime = timedEntry.index <= committed ? now - timedEntry.since : max(quorumTime, now - timedEntry.since)
+            guard timedEntry.index <= committed else { return }
+        } else if lastIndex > lastIndexAtTick, lastIndex == committed {
+            quorumTime = .zero
+        }
+        timedEntry = lastIndex > committed ? (lastIndex, now) : nil
+        lastIndexAtTick = lastIndex
+    }
+
+    /// Whether other members would answer a write much sooner. That is not the case if all disks are equally slow.
+    func isSlowerThanQuorum(now: Instant) -> Bool { isOverdue && hasWaited(for: quorumTime.scaled(by: 2), now: now) }
 
     mutating func noteCommit() { commitAwaitedSince = nil }
 

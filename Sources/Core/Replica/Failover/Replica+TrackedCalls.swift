@@ -53,7 +53,8 @@ extension Replica {
         response.leader = (isElecting ? leadership.last : raft.leader).rawValue
         (response.isLearner, response.lineage) = (state.isLearner, lineage)
         if sites.isInUse { response.raftTerm = raft.term.rawValue }
-        if disk.isStalled || disk.isDatabaseStalled { response.errors = [CallError.diskStalled.text] }
+        let isToBeAvoided: Bool = disk.isStalled || disk.isDatabaseStalled || disk.isSlowerThanQuorum(now: now)
+        if isToBeAvoided { response.errors = [CallError.diskStalled.text] }
         let start = responses.bytes.count
         response.encode(into: &responses.bytes)
         TrackedCall.append(index: callWindow.indexForCalls, toStatusResponse: &responses.bytes)

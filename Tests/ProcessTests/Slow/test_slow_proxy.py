@@ -58,3 +58,23 @@ def test_a_member_is_reached_whose_round_trip_exceeds_the_dial_timeout(tmp_path:
         assert "no member can be reached" not in deployment.observer.log("etcdctl")
 
     run(tmp_path, Condition(clients=Link(3.3), size=1), operation)
+
+
+def test_a_watch_moves_away_from_the_only_member_with_a_thin_link(tmp_path: pathlib.Path) -> None:
+    def operation(deployment: Deployment) -> None:
+        network, proxy = deployment.network, [deployment.client]
+        etcdctl = connect_slowly(deployment, "grpc-proxy")
+        etcdctl.spawn("watch", "watch", "watched", f"--rev={deployment.put('watched', 'first')}")
+        etcdctl.wait_output("watch", "first")
+
+        def sender_of_event(name: str) -> slownetwork.LinkedHost:
+            before = {host: network.carried([host], proxy) for host in deployment.hosts}
+            deployment.put("watched", "x" * 100_000 + name)
+            etcdctl.wait_output("watch", name)
+            return max(before, key=lambda host: network.carried([host], proxy) - before[host])
+
+        thin = sender_of_event("second")
+        network.link(proxy, [thin], Link(0.04, 2e5))
+        assert any(sender_of_event(f"event-{number}") is not thin for number in range(20))
+
+    run(tmp_path, Condition(clients=Link(0.01)), operation)

@@ -57,6 +57,7 @@ _ROWS: dict[str, tuple[Condition, dict[str, Operation]]] = {
     "clients-1200ms": (Condition(clients=Link(1.2), **_LESS_DATA), _CLIENTS | _HTTP_PROXY),
     "clients-1200ms-tls": (Condition(clients=Link(1.2), tls=True, **_LESS_DATA), _CLIENTS),
     "clients-256kbit": (Condition(clients=Link(0.04, 256e3), data_bytes=800_000), _TRANSFERS | _HTTP_PROXY),
+    "clients-500kbit": (Condition(clients=Link(0.1, 5e5), size=1), _through("grpc-proxy", client.lock_during_large_put)),
     "clients-1mbit": (Condition(clients=Link(0.04, 1e6, queue=0.5)), _TRANSFERS | _HTTP_PROXY),
     "clients-10mbit": (Condition(clients=Link(0.04, 10e6), value_bytes=1_400_000), _through("grpc-proxy", client.large_put, client.watch)),
     "clients-loss": (Condition(clients=Link(0.04, loss=0.02)), _TRANSFERS | _HTTP_PROXY | _named(client.lock)),

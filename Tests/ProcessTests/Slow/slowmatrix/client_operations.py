@@ -114,6 +114,16 @@ def lock(deployment: Deployment) -> None:
     throughout(18, lambda: deployment.local_value(deployment.follower, key) is not None, "the lock is held", pause=1)
 
 
+def lock_during_large_put(deployment: Deployment, proxy: str | None = None) -> None:
+    """The renewals share a link with a put that takes longer than their lease."""
+    deployment.start()
+    etcdctl = connect_slowly(deployment, proxy)
+    etcdctl.spawn("lock", "lock", "--ttl=10", "mutex")
+    key = deployment.wait(lambda: re.search(r"^mutex/\w+$", etcdctl.host.log("lock"), re.M), "the lock is acquired")[0]
+    etcdctl.run("put", "large", stdin=deployment.large_value())
+    assert deployment.local_value(deployment.leader, key) is not None, "the lock was lost"
+
+
 def snapshot_save(deployment: Deployment, proxy: str | None = None) -> None:
     deployment.start()
     deployment.fill()

@@ -61,10 +61,11 @@ final class HTTP2ClientCallbacks {
         }
         unsafe nghttp2_session_callbacks_set_send_data_callback(callbacks) { _, frame, header, count, _, user in
             let id = unsafe frame!.pointee.hd.stream_id
-            unsafe HTTP2ClientCallbacks.session(user)._withUnsafeGuaranteedRef { session in
+            return unsafe HTTP2ClientCallbacks.session(user)._withUnsafeGuaranteedRef { session -> Int32 in
                 unsafe session.sendData(id, header: header!, count: count)
+                // Without a pause, nghttp2 would encode a whole upload at once, ahead of all later requests.
+                return session.isOutputFull ? NGHTTP2_ERR_PAUSE.rawValue : 0
             }
-            return 0
         }
         unsafe nghttp2_session_callbacks_set_on_stream_close_callback(callbacks) { _, id, code, user in
             unsafe HTTP2ClientCallbacks.session(user)._withUnsafeGuaranteedRef { $0.streamClosed(id, code) }

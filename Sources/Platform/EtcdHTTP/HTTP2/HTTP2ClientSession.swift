@@ -179,6 +179,8 @@ final class HTTP2ClientSession {
         call.noteSent(through: encodedBytes, now: connection.loop.now)
     }
 
+    var isOutputFull: Bool { output.count >= connection.limits.writeAheadBytes }
+
     /// All bytes of the connection so far, including those that the socket has not taken yet.
     var encodedBytes: Int { connection.progress.writtenBytes + output.count - written }
 

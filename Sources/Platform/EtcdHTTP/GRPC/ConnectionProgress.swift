@@ -117,7 +117,9 @@ final class ConnectionProgress {
     func allowance(now: Instant, sharing shared: Interval) -> Interval {
         let own: Interval = allowance(now: now)
         let whenStarved: Interval = own + shared + min(shared, Self.memory).scaled(by: 6)
-        let competes: Bool = writtenBytes - deliveredBytes >= Self.transferBytesMin || now < transfer.upperBound + whenStarved
+        let isUploading: Bool = writtenBytes - deliveredBytes >= Self.transferBytesMin
+        let mayBeDownloading: Bool = answeredThrough <= transfer.upperBound && now < transfer.upperBound + whenStarved
+        let competes: Bool = isUploading || mayBeDownloading
         return competes ? whenStarved : own + shared
     }
 

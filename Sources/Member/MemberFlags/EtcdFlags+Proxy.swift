@@ -1,5 +1,6 @@
 import CommandLine
 import EtcdBase
+import EtcdPlatform
 
 /// Have `etcd` serve clients as a proxy instead of as a member.
 extension EtcdFlags {
@@ -43,5 +44,20 @@ extension EtcdConfiguration {
         }
     }
 
-    mutating func setProxy(_ flags: FlagSettings) { proxy = flags.text("proxy") == "off" ? nil : ProxyRole(flags) }
+    /// Where a proxy keeps its files (formats.md §1).
+    package var proxyDirectory: String { dataDirectory + "/proxy" }
+
+    /// As in etcd, a proxy's data directory starts a proxy even without `--proxy`. A member would bootstrap an empty cluster there.
+    mutating func setProxy(_ flags: FlagSettings) {
+        let holdsProxy: Bool = (try? Files.list(proxyDirectory)) != nil
+        let holdsMember: Bool = (try? Files.kind(dataDirectory + "/member")) != nil
+        proxy = flags.text("proxy") == "off" ? nil : ProxyRole(flags)
+        guard holdsProxy, proxy == nil else { return }
+        if holdsMember {
+            notes.append("both member and proxy directories exist in \(dataDirectory); starting as a member, and ignoring \(proxyDirectory)")
+        } else {
+            proxy = ProxyRole(flags)
+            notes.append("starting as a proxy, because \(proxyDirectory) exists; to start a member instead, remove that directory")
+        }
+    }
 }

@@ -11,8 +11,16 @@ extension ProxyProgram {
         Command("gateway", "Forward connections to the members of a cluster", subcommands: [gateway(named: "start")]),
     ]
 
-    /// `etcd --proxy`. Returns the exit status.
-    package static func serveAsEtcd(_ flags: EtcdConfiguration, _ peerURLs: [TransportURL], _ dialer: Dialer, _ logger: Logger) -> Int32 {
-        serve(ProxySettings(flags, peerURLs, dialer), logger: logger)
+    /// `etcd --proxy`. Returns the exit status. `findPeers` is called only if the data directory lists no members.
+    package static func serveAsEtcd(_ flags: EtcdConfiguration, _ findPeers: () throws -> [TransportURL], _ dialer: Dialer, _ logger: Logger) -> Int32
+    {
+        let file = ClusterFile(directory: flags.proxyDirectory, logger: logger)
+        do {
+            let urls: [TransportURL] = try file.load() ?? findPeers()
+            return serve(ProxySettings(flags, MemberSource.Peers(urls: urls, dialer: dialer, file: file)), logger: logger)
+        } catch {
+            logger.error("the proxy cannot start", ["error": .error(error)])
+            return 1
+        }
     }
 }

@@ -7,8 +7,8 @@ import Gateway
 import MemberFlags
 
 extension ProxySettings {
-    /// For `etcd --proxy`, and for a member that has come too late for its cluster. `peerURLs` and `dialer` lead to members.
-    init(_ flags: EtcdConfiguration, _ peerURLs: [TransportURL], _ dialer: Dialer) {
+    /// For `etcd --proxy`, and for a member that has come too late for its cluster.
+    init(_ flags: EtcdConfiguration, _ peers: MemberSource.Peers) {
         let role = flags.proxy ?? EtcdConfiguration.ProxyRole()
         var client = ClientConfiguration(endpoints: [])
         // As in etcd, the TLS flags about clients hold in both directions, and without them those about members.
@@ -19,7 +19,7 @@ extension ProxySettings {
         client.security.keyFile = identity?.keyFile
         client.security.trustsAnyServer = !security.isVerifiable
         var members = MemberSource(client: client)
-        members.peers = MemberSource.Peers(urls: peerURLs, dialer: dialer)
+        members.peers = peers
         members.refreshInterval = max(role.refreshInterval, .seconds(1))
         self.init(mode: .http, listenURLs: flags.listenClientURLs, members: members)
         metricsURLs = flags.listenMetricsURLs

@@ -16,9 +16,9 @@ import Storage
 
 /// The program `etcd`: reads its command line, starts a member, and ends with the member's status.
 package enum EtcdProgram {
-    /// Serves clients as a proxy instead, and returns the exit status. Gets the settings, addresses of members for each other, and what opens
+    /// Serves clients as a proxy instead, and returns the exit status. Gets the settings, a search for the members' peer URLs, and what opens
     /// connections there.
-    package typealias Proxy = (EtcdConfiguration, [TransportURL], Dialer, Logger) -> Int32
+    package typealias Proxy = (EtcdConfiguration, () throws -> [TransportURL], Dialer, Logger) -> Int32
 
     /// `arguments` without the program's name; signals must have been blocked. `commands` run in place of a member.
     package static func run(_ arguments: [String], commands: [Command], proxy: Proxy) -> Never {
@@ -134,7 +134,7 @@ package enum EtcdProgram {
     private static func serve(as proxy: Proxy, _ flags: EtcdConfiguration, _ peerURLs: [TransportURL]?, _ logger: Logger) -> Int32 {
         do {
             let dialer = try MemberSecurity(flags, logger: logger).dialer
-            return proxy(flags, try peerURLs ?? FounderSearch.peerURLs(flags, logger: logger), dialer, logger)
+            return proxy(flags, { try peerURLs ?? FounderSearch.peerURLs(flags, logger: logger) }, dialer, logger)
         } catch {
             logger.error("the proxy cannot start", ["error": .error(error)])
             return 1

@@ -85,11 +85,9 @@ final class MemberDirectory: TimerHandler {
     /// For how many pulses in a row the other members have contradicted each endpoint.
     private var contradictions: [Endpoint: Int] = [:]
     private var follower: RecordsFollower?
-    private var peers: PooledHTTPClient?
+    private let peers: PeerListing?
     private var pages: PooledHTTPClient?
     private var hasWarnedOfLogin: Bool = false
-    /// Where the members for each other are, as they said last.
-    private var peerURLs: [TransportURL]
     private var refreshAt = Instant(nanoseconds: .min)
     private var isRefreshing = false
     /// Since when no member has taken calls.
@@ -109,8 +107,7 @@ final class MemberDirectory: TimerHandler {
         self.own = own
         self.logger = logger
         given = channel.configuration.endpoints
-        peerURLs = source.peers?.urls ?? []
-        if let dialer = source.peers?.dialer { peers = PooledHTTPClient(channel.loop, dialer: dialer) }
+        peers = source.peers.map { PeerListing($0, on: channel.loop) }
         usable = metrics.registry.gauge("etcd_swift_proxy_members_serving", help: "Members that get calls.")
         known = metrics.registry.gauge("etcd_swift_proxy_members", help: "Members that the proxy knows.")
         members = channel.configuration.endpoints.map { ($0, .unknown) }
@@ -135,6 +132,8 @@ final class MemberDirectory: TimerHandler {
         _ = channel.loop.schedule(now + Self.pulse, self)
         for member in members { ask(member.endpoint, now) }
         if !isRefreshing, refreshAt <= now { refresh(now) }
+        // The members may have moved to other client URLs.
+        if peers != nil, emptySince != nil { refreshAt = min(refreshAt, now + .seconds(1)) }
         addKnownOnes(now)
         warnOfStrangers()
     }
@@ -315,23 +314,10 @@ final class MemberDirectory: TimerHandler {
     }
 
     /// A member tells others where all of them are.
-    private func ask(_ peers: PooledHTTPClient) {
-        var request = HTTP1ClientRequest("GET", "/members")
-        request.deadline = Self.patience + connectAllowance
-        peers.send(request, to: peerURLs) { [weak self] outcome in
-            guard let self else { return }
-            isRefreshing = false
-            switch outcome {
-            case .failure(let failure):
-                logger.warn(
-                    "failed to get cluster from remote peers",
-                    ["peer-urls": .strings(peerURLs.map(\.text)), "error": .string(failure.reason)])
-            case .success(let response):
-                guard response.status == 200, let found = try? MemberAddresses(json: response.body.span) else { return }
-                let urls = found.peerURLs.compactMap { try? TransportURL($0) }
-                if !urls.isEmpty { peerURLs = urls }
-                use(ofCluster: found.clientURLs.map { Endpoint($0) })
-            }
+    private func ask(_ peers: PeerListing) {
+        peers.read(timeout: Self.patience + connectAllowance) { [weak self] found in
+            self?.isRefreshing = false
+            self?.use(ofCluster: found)
         }
     }
 

@@ -21,6 +21,7 @@ struct MemberSource: Sendable {
     struct Peers: Sendable {
         var urls: [TransportURL]
         var dialer: Dialer
+        var file: ClusterFile
     }
 
     struct Records: Sendable, Equatable {

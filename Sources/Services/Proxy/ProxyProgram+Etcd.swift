@@ -7,8 +7,8 @@ import MemberFlags
 extension ProxyProgram {
     /// `etcd grpc-proxy start` and `etcd gateway start`.
     package static let commandsOfEtcd = [
-        Command("grpc-proxy", "Serve clients of a cluster at one address", subcommands: [grpc(named: "start")]),
-        Command("gateway", "Forward connections to the members of a cluster", subcommands: [gateway(named: "start")]),
+        Command("grpc-proxy", "Serve clients of a cluster at one address", subcommands: [grpc(isUpstreamCommand: true)]),
+        Command("gateway", "Forward connections to the members of a cluster", subcommands: [gateway(isUpstreamCommand: true)]),
     ]
 
     /// `etcd --proxy`. Returns the exit status. `findPeers` is called only if the data directory lists no members.

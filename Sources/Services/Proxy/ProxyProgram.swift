@@ -23,16 +23,17 @@ package enum ProxyProgram {
                 etcd-proxy grpc --listen-addr 0.0.0.0:2379 --endpoints https://10.0.0.1:2379,https://10.0.0.2:2379 --cacert ca.crt
                 etcd-proxy http --listen-addr 0.0.0.0:2379 --endpoints http://10.0.0.1:2379 --readonly
                 etcd-proxy gateway --listen-addr 0.0.0.0:2379 --discovery-srv example.com
-                """, subcommands: [grpc(named: "grpc"), http, gateway(named: "gateway"), version]), style: .plain)
+                """, subcommands: [grpc(isUpstreamCommand: false), http, gateway(isUpstreamCommand: false), version]), style: .plain)
 
     private static let version = ServiceProgram.versionCommand(of: "etcd-proxy")
 
     /// Also the command `etcd grpc-proxy start`.
-    static func grpc(named name: String) -> Command {
+    static func grpc(isUpstreamCommand: Bool) -> Command {
         Command(
-            name, "Serve gRPC, JSON and plain HTTP requests, and combine clients' shared work to reduce the load on the members",
+            isUpstreamCommand ? "start" : "grpc",
+            "Serve gRPC, JSON and plain HTTP requests, and combine clients' shared work to reduce the load on the members",
             flags: ProxyFlags.grpc
-        ) { input in serve(.grpc, input.flags) }
+        ) { input in serve(.grpc, input.flags, isUpstreamCommand: isUpstreamCommand) }
     }
 
     private static let http = Command(
@@ -40,11 +41,13 @@ package enum ProxyProgram {
     ) { input in serve(.http, input.flags) }
 
     /// Also the command `etcd gateway start`.
-    static func gateway(named name: String) -> Command {
-        Command(name, "Forward connections without inspecting them", flags: ProxyFlags.gateway) { input in
+    static func gateway(isUpstreamCommand: Bool) -> Command {
+        Command(isUpstreamCommand ? "start" : "gateway", "Forward connections without inspecting them", flags: ProxyFlags.gateway) { input in
             let settings: TunnelSettings
-            do throws(UsageError) { settings = try TunnelSettings(ProxyFlags.completed(input.flags, ProcessEnvironment.all, isGateway: true)) } catch
-            {
+            do throws(UsageError) {
+                let flags: CommandFlags = try ProxyFlags.completed(input.flags, ProcessEnvironment.all, isGateway: true)
+                settings = try TunnelSettings(flags, isUpstreamCommand: isUpstreamCommand)
+            } catch {
                 return ServiceProgram.refuse(error)
             }
             let logger = Logger()
@@ -52,9 +55,11 @@ package enum ProxyProgram {
         }
     }
 
-    private static func serve(_ mode: ProxySettings.Mode, _ flags: CommandFlags) -> Int32 {
+    private static func serve(_ mode: ProxySettings.Mode, _ flags: CommandFlags, isUpstreamCommand: Bool = false) -> Int32 {
         let settings: ProxySettings
-        do throws(UsageError) { settings = try ProxySettings(mode, ProxyFlags.completed(flags, ProcessEnvironment.all)) } catch {
+        do throws(UsageError) {
+            settings = try ProxySettings(mode, ProxyFlags.completed(flags, ProcessEnvironment.all), isUpstreamCommand: isUpstreamCommand)
+        } catch {
             return ServiceProgram.refuse(error)
         }
         return serve(settings, logger: Logger(level: settings.logLevel))

@@ -19,6 +19,7 @@ extension ProxySettings {
         client.security.keyFile = identity?.keyFile
         client.security.trustsAnyServer = !security.isVerifiable
         var members = MemberSource(client: client)
+        members.isUpstreamCommand = true
         members.peers = peers
         members.refreshInterval = max(role.refreshInterval, .seconds(1))
         self.init(mode: .http, listenURLs: flags.listenClientURLs, members: members)

@@ -36,13 +36,15 @@ struct ProxySettings: Sendable {
     var logLevel = LogLevel.info
     var readyNotice: String = ""
 
+    var isUpstreamCommand: Bool { members.isUpstreamCommand }
+
     init(mode: Mode, listenURLs: [TransportURL], members: MemberSource) {
         self.mode = mode
         self.listenURLs = listenURLs
         self.members = members
     }
 
-    init(_ mode: Mode, _ flags: CommandFlags) throws(UsageError) {
+    init(_ mode: Mode, _ flags: CommandFlags, isUpstreamCommand: Bool = false) throws(UsageError) {
         let security = try Self.security(flags)
         let isAutomatic = flags.bool("auto-tls")
         let isSecure = security.identity != nil || isAutomatic
@@ -52,7 +54,7 @@ struct ProxySettings: Sendable {
         guard security.authoritiesFile == nil || isSecure else {
             throw UsageError("--trusted-ca-file needs TLS: give --cert-file and --key-file, or --auto-tls")
         }
-        self.init(mode: mode, listenURLs: [url], members: try MemberSource(flags))
+        self.init(mode: mode, listenURLs: [url], members: try MemberSource(flags, isUpstreamCommand: isUpstreamCommand))
         self.security = security
         selfSignedYears = flags.uint("self-signed-cert-validity")
         guard (1...1000).contains(selfSignedYears) || !isAutomatic else {

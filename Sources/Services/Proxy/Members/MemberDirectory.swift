@@ -167,6 +167,13 @@ final class MemberDirectory: TimerHandler {
         return ordered
     }
 
+    /// The members whose metrics the proxy may relay. If the operator has chosen members, the metrics of another would hide their outage.
+    func inOrderOfScraping() -> [Endpoint] {
+        guard source.isUpstreamCommand || !omitted.isEmpty else { return inOrderOfUse() }
+        let chosen: [Endpoint] = inOrderOfUse().filter(isGiven)
+        return chosen.isEmpty ? given : chosen
+    }
+
     /// It gets no calls even if no other member can take them. Calls that wait would reach a member before its first answer shows its history.
     func isBarred(_ endpoint: Endpoint, _ state: State) -> Bool {
         state == .stranger || (state == .unknown || state == .away) && sides.histories.mayBeOutdated(endpoint.text)

@@ -17,6 +17,8 @@ struct MemberSource: Sendable {
     /// Nobody has asked for that. So the cluster's list counts only if the endpoints are addresses that members advertise, and
     /// voters that they omit are only a reserve.
     var followsIfAdvertised: Bool = false
+    /// The proxy was started by one of etcd's three commands. They follow etcd where `etcd-proxy` behaves differently.
+    var isUpstreamCommand: Bool = false
 
     struct Peers: Sendable {
         var urls: [TransportURL]
@@ -33,7 +35,7 @@ struct MemberSource: Sendable {
 
     init(client: ClientConfiguration) { self.client = client }
 
-    init(_ flags: CommandFlags) throws(UsageError) {
+    init(_ flags: CommandFlags, isUpstreamCommand: Bool) throws(UsageError) {
         client = ClientConfiguration(endpoints: flags.list("endpoints").map { Endpoint($0) })
         for endpoint in client.endpoints {
             guard case .malformed(let reason) = endpoint.place else { continue }
@@ -52,7 +54,8 @@ struct MemberSource: Sendable {
             records = Records(domain: domain, suffix: flags.text("discovery-srv-name"), allowsPlain: flags.bool("insecure-discovery"))
         }
         guard records != nil || !client.endpoints.isEmpty else { throw UsageError("--endpoints is empty: name at least one member") }
-        followsIfAdvertised = !flags.isSet("endpoints-auto-sync-interval")
+        self.isUpstreamCommand = isUpstreamCommand
+        followsIfAdvertised = !isUpstreamCommand && !flags.isSet("endpoints-auto-sync-interval")
         refreshInterval = followsIfAdvertised ? .seconds(5) : flags.duration("endpoints-auto-sync-interval")
     }
 }

@@ -17,6 +17,7 @@ final class ForwardedRequest: HTTP1ClientHandler, TimerHandler {
     private let began: Instant
     /// The member says which pages may read the answer. Outside the v2 API the gate has, and a browser refuses the fields if they come twice.
     private let passesAccessFields: Bool
+    private let isScrape: Bool
 
     private var members: [Endpoint] = []
     private var endpoint: Endpoint?
@@ -38,6 +39,7 @@ final class ForwardedRequest: HTTP1ClientHandler, TimerHandler {
         self.stream = stream
         self.client = client
         method = request.method
+        isScrape = request.path == "/metrics"
         began = proxy.context.loop.now
         passesAccessFields = !request.isOfConsole && request.path.hasPrefix("/v2/")
         var fields = ForwardedFields.request(request.headers, client: client).filter { $0.name != HTTPRequest.consoleHeader }
@@ -56,7 +58,7 @@ final class ForwardedRequest: HTTP1ClientHandler, TimerHandler {
     private var isRead: Bool { ["GET", "HEAD", "OPTIONS"].contains(method) }
 
     func begin() {
-        members = proxy.directory.inOrderOfUse()
+        members = isScrape ? proxy.directory.inOrderOfScraping() : proxy.directory.inOrderOfUse()
         tryNext()
     }
 

@@ -18,7 +18,7 @@ struct TunnelSettings: Sendable {
     var readyNotice: String = ""
 
     /// Faults are in the words of `etcd gateway start`.
-    init(_ flags: CommandFlags) throws(UsageError) {
+    init(_ flags: CommandFlags, isUpstreamCommand: Bool) throws(UsageError) {
         if let flag = ["enable-ui", "ui-read-only"].first(where: { flags.bool($0) }) {
             throw UsageError(
                 "--\(flag): the gateway forwards connections without inspecting them, and has no console "
@@ -48,7 +48,7 @@ struct TunnelSettings: Sendable {
         }
         guard records != nil || !targets.isEmpty else { throw UsageError("no endpoints found: name the members in --endpoints") }
         authoritiesFile = flags.text("trusted-ca-file").isEmpty ? nil : flags.text("trusted-ca-file")
-        members = try MemberSource(flags)
+        members = try MemberSource(flags, isUpstreamCommand: isUpstreamCommand)
         authoritiesFile = authoritiesFile ?? members.client.security.authoritiesFile
         let isVerified: Bool = records?.allowsPlain == false
         if isVerified {

@@ -49,6 +49,7 @@ struct ProxyServer {
             let metrics = ProxyMetrics()
             let own = OwnAddresses(listeners + metricsListeners)
             let channel = Channel(loop, try settings.members.connectable(besides: own, logger: logger), writesOncePerTurn: true)
+            explainDomainCheck(on: channel)
             let directory = MemberDirectory(channel, settings.members, own, metrics: metrics, logger: logger)
             let relay = try GRPCRelay(channel: channel, settings: settings.relay, metrics: metrics, logger: logger)
             let (limits, scraperLimits, connectionsToMembers) = try limits()
@@ -103,6 +104,17 @@ struct ProxyServer {
             channel.close()
             return 0
         } catch { throw StartError("\(error)") }
+    }
+
+    /// Logs the remedy once if a member's certificate lacks the domain of `--discovery-srv`.
+    private func explainDomainCheck(on channel: Channel) {
+        guard let records = settings.members.records, records.verifiesDomain else { return }
+        var hasWarned: Bool = false
+        channel.onConnection = { [logger] endpoint, event in
+            guard !hasWarned, event.contains("valid for") else { return }
+            hasWarned = true
+            logger.warn(records.domainAdvice, ["endpoint": .string(endpoint.text), "error": .string(event)])
+        }
     }
 
     private func consoleSettings(_ members: ClientConfiguration, _ directory: MemberDirectory, _ httpDialer: Dialer) -> ConsoleSettings? {

@@ -31,6 +31,12 @@ struct MemberSource: Sendable {
         var suffix: String
         /// Also those for members without TLS.
         var allowsPlain: Bool
+        /// The members' certificates must be valid for the domain. Otherwise they are verified for the hosts in the records, as in etcd.
+        var verifiesDomain: Bool
+
+        var domainAdvice: String {
+            "with --discovery-srv, the members' certificates must be valid for \(domain): add that name to them, or set --insecure-discovery"
+        }
     }
 
     init(client: ClientConfiguration) { self.client = client }
@@ -51,7 +57,10 @@ struct MemberSource: Sendable {
         security.isDefault = security != ClientSecurity()
         client.security = security
         if let domain = file("discovery-srv") {
-            records = Records(domain: domain, suffix: flags.text("discovery-srv-name"), allowsPlain: flags.bool("insecure-discovery"))
+            let allowsPlain: Bool = flags.bool("insecure-discovery")
+            records = Records(
+                domain: domain, suffix: flags.text("discovery-srv-name"), allowsPlain: allowsPlain, verifiesDomain: !allowsPlain && !isUpstreamCommand
+            )
         }
         guard records != nil || !client.endpoints.isEmpty else { throw UsageError("--endpoints is empty: name at least one member") }
         self.isUpstreamCommand = isUpstreamCommand
@@ -67,7 +76,7 @@ extension MemberSource {
         try checkCertificate()
         var endpoints: [Endpoint] = client.endpoints
         if let records {
-            let found = try records.find()
+            let found = try records.find(fallback: isUpstreamCommand ? endpoints.map(\.text) : [], logger: logger)
             logger.info("discovered cluster from SRV", ["srv-server": .string(records.domain), "endpoints": .strings(found)])
             endpoints = found.map { Endpoint($0) }
         }
@@ -107,7 +116,7 @@ extension MemberSource {
         do throws(ClientError) {
             let dialer = try client.security.makeDialer(application: application)
             // Who forges DNS records may have a valid certificate for the hosts in them, but none for the domain.
-            guard let records, !records.allowsPlain else { return own.refusing(dialer) }
+            guard let records, records.verifiesDomain else { return own.refusing(dialer) }
             return own.refusing(dialer.expecting(records.domain))
         } catch { throw StartError(error.description) }
     }
@@ -117,13 +126,17 @@ extension MemberSource.Records {
     /// As URLs, those with TLS first.
     func usable(_ found: ClusterRecords) -> [String] { found.lookups.filter { $0.isTLS || allowsPlain }.flatMap(\.urls) }
 
-    /// Asks DNS and waits for the answer.
-    fileprivate func find() throws(StartError) -> [String] {
+    /// Asks DNS and waits for the answer. As in etcd, `fallback` replaces records that cannot be used, but not missing records.
+    fileprivate func find(fallback: [String], logger: Logger) throws(StartError) -> [String] {
         let loop: EventLoop
         do throws(SystemError) { loop = try EventLoop() } catch { throw StartError("\(error)") }
         let found = ClusterRecords.find(.client, domain: domain, suffix: suffix, on: loop)
         let urls = usable(found)
         guard urls.isEmpty else { return urls }
+        if !found.urls.isEmpty, !fallback.isEmpty {
+            logger.warn("DNS lists no member with TLS; using --endpoints", ["srv-server": .string(domain), "seen": .string(found.seen)])
+            return fallback
+        }
         let advice = found.urls.isEmpty ? "check the domain and --discovery-srv-name" : "--insecure-discovery would allow members without TLS"
         throw StartError("dns lookup errors: --discovery-srv finds no member (\(found.seen)); \(advice)")
     }

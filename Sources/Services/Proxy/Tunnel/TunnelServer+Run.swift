@@ -21,8 +21,9 @@ extension TunnelServer {
             let members: TunnelMembers = try TunnelMembers(settings.members, loop, own, logger: logger)
             let server = TunnelServer(
                 loop, listeners, settings.targets, members, own, retryDelay: settings.retryDelay, tunnelsMax: tunnelsMax, logger: logger)
-            let discovery = try settings.records.map { records in
-                try TunnelDiscovery(records, authoritiesFile: settings.authoritiesFile, loop, logger: logger) { server.use($0) }
+            let fallback: [ServiceRecord] = settings.members.isUpstreamCommand ? settings.targets : []
+            let discovery = try settings.members.records.map { records in
+                try TunnelDiscovery(records, fallback: fallback, authoritiesFile: settings.authoritiesFile, loop, logger: logger) { server.use($0) }
             }
             if let discovery { try server.waitForMembers(discovery) }
             let given: [String] = server.targets.records.map(\.description)

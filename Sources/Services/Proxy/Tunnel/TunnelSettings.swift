@@ -6,9 +6,8 @@ import EtcdPlatform
 /// The settings of `etcd-proxy gateway`.
 struct TunnelSettings: Sendable {
     var listenURL: TransportURL
-    /// Those of `records` take their place.
+    /// Those of `members.records` take their place.
     var targets: [ServiceRecord]
-    var records: MemberSource.Records?
     /// Authorities that may sign the certificates of members found through DNS; nil: those that the system trusts.
     var authoritiesFile: String?
     /// How the gateway asks the members how they are. Clients' connections do not depend on it.
@@ -42,15 +41,13 @@ struct TunnelSettings: Sendable {
             }
             targets.append(ServiceRecord(target: host, port: port))
         }
-        if !flags.text("discovery-srv").isEmpty {
-            records = MemberSource.Records(
-                domain: flags.text("discovery-srv"), suffix: flags.text("discovery-srv-name"), allowsPlain: flags.bool("insecure-discovery"))
+        guard !flags.text("discovery-srv").isEmpty || !targets.isEmpty else {
+            throw UsageError("no endpoints found: name the members in --endpoints")
         }
-        guard records != nil || !targets.isEmpty else { throw UsageError("no endpoints found: name the members in --endpoints") }
         authoritiesFile = flags.text("trusted-ca-file").isEmpty ? nil : flags.text("trusted-ca-file")
         members = try MemberSource(flags, isUpstreamCommand: isUpstreamCommand)
         authoritiesFile = authoritiesFile ?? members.client.security.authoritiesFile
-        let isVerified: Bool = records?.allowsPlain == false
+        let isVerified: Bool = members.records?.verifiesDomain == true
         if isVerified {
             members.client.security.isDefault = true
             members.client.security.authoritiesFile = members.client.security.authoritiesFile ?? authoritiesFile

@@ -64,9 +64,9 @@ enum ProxyFlags {
 
     /// What gRPC calls and their connections may do.
     private static let calls = [
-        CommandFlag("max-concurrent-streams", nil, .uint, "4294967295", "maximum number of concurrent calls per connection"),
-        CommandFlag("max-send-bytes", nil, .int, "1572864", "maximum size of a request forwarded to a member"),
-        CommandFlag("max-recv-bytes", nil, .int, "2147483647", "maximum size of a response from a member"),
+        CommandFlag("max-concurrent-streams", nil, .uint, "4294967295", "maximum number of concurrent calls per connection; 0: no limit"),
+        CommandFlag("max-send-bytes", nil, .int, "1572864", "maximum size of a request forwarded to a member; 0: the default"),
+        CommandFlag("max-recv-bytes", nil, .int, "2147483647", "maximum size of a response from a member; 0: the default"),
         CommandFlag("grpc-keepalive-min-time", nil, .duration, "5s", "minimum ping interval; clients that ping more often are disconnected"),
         CommandFlag("grpc-keepalive-interval", nil, .duration, "2h0m0s", "idle time after which a client is pinged; 0: never"),
         CommandFlag("grpc-keepalive-timeout", nil, .duration, "20s", "a client that does not answer a ping within this time is disconnected"),

@@ -18,6 +18,7 @@ struct ProxyServer {
     init(_ settings: ProxySettings, logger: Logger) throws(StartError) {
         self.settings = settings
         self.logger = logger
+        for warning in settings.warnings { logger.warn(warning) }
         let credentials = try Self.credentials(settings, logger)
         listeners = try Listeners.open(settings.listenURLs, Socket.ListenOptions(), credentials, flag: "listen-addr")
         metricsListeners = try Listeners.open(settings.metricsURLs, Socket.ListenOptions(), credentials, flag: "metrics-addr")
@@ -137,6 +138,9 @@ struct ProxyServer {
         clients.keptBytesMax /= 2
         clients.connectionsMax = descriptors.take(part: 2)
         clients.fit(to: .ofProcess)
+        // This comes after `fit`, which would raise the memory limits to hold several of the largest requests.
+        if settings.leavesSizeToMembers { clients.messageBytesMax = max(clients.messageBytesMax, min(64 << 20, clients.receiveBufferBytesMax / 2)) }
+        clients.bodyBytesMax = max(clients.bodyBytesMax, clients.messageBytesMax)
         return (clients, scrapers, descriptors.left)
     }
 }

@@ -9,7 +9,7 @@ import MemberFlags
 extension ProxySettings {
     /// For `etcd --proxy`, and for a member that has come too late for its cluster.
     init(_ flags: EtcdConfiguration, _ peers: MemberSource.Peers) {
-        let role = flags.proxy ?? EtcdConfiguration.ProxyRole()
+        let role = flags.proxy ?? flags.settings.map { EtcdConfiguration.ProxyRole($0) } ?? EtcdConfiguration.ProxyRole()
         var client = ClientConfiguration(endpoints: [])
         // As in etcd, the TLS flags about clients hold in both directions, and without them those about members.
         let security = flags.clientSecurity == TransportSecurity() ? flags.peerSecurity : flags.clientSecurity
@@ -37,8 +37,10 @@ extension ProxySettings {
             scope: SiteRules.Scope(refusesForeignSites: flags.refusesForeignSites, hasConsole: flags.enableUI))
         if flags.enableUI { enableConsole(isReadOnly: flags.isUIReadOnly, hostNames: flags.knownHostNames) }
         limits.messageBytesMax = flags.maxRequestBytes + 524_288
-        times.dial = role.dialTimeout
+        leavesSizeToMembers = true
+        let unlimited: Interval = .seconds(365 * 86_400)
+        times.dial = role.dialTimeout > .zero ? role.dialTimeout : unlimited
         times.read = role.readTimeout > .zero ? role.readTimeout : nil
-        times.write = role.writeTimeout
+        times.write = role.writeTimeout > .zero ? role.writeTimeout : unlimited
     }
 }

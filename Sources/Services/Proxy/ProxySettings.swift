@@ -33,6 +33,10 @@ struct ProxySettings: Sendable {
     var console: ConsoleSettings?
     var times = ReverseProxy.Times()
     var limits = HTTPLimits()
+    /// Requests may exceed `limits.messageBytesMax`, as far as the proxy's memory allows.
+    var leavesSizeToMembers: Bool = false
+    /// Settings that are ignored, for the log.
+    var warnings: [String] = []
     var logLevel = LogLevel.info
     var readyNotice: String = ""
 
@@ -56,18 +60,24 @@ struct ProxySettings: Sendable {
         }
         self.init(mode: mode, listenURLs: [url], members: try MemberSource(flags, isUpstreamCommand: isUpstreamCommand))
         self.security = security
-        selfSignedYears = flags.uint("self-signed-cert-validity")
-        guard (1...1000).contains(selfSignedYears) || !isAutomatic else {
+        warnings = members.warnings
+        if security.revocationsFile != nil, security.authoritiesFile == nil {
+            let problem: String = "--client-crl-file needs --trusted-ca-file: without it clients are not asked for a certificate"
+            guard isUpstreamCommand else { throw UsageError(problem) }
+            warnings.append(problem)
+        }
+        selfSignedYears = min(flags.uint("self-signed-cert-validity"), 1000)
+        guard selfSignedYears > 0 || !isAutomatic else {
             throw Self.mistake("self-signed-cert-validity", flags.text("self-signed-cert-validity"), "must be from 1 to 1000 years")
         }
-        if !flags.text("metrics-addr").isEmpty { metricsURLs = [try Self.url("metrics-addr", flags.text("metrics-addr"))] }
+        if !flags.text("metrics-addr").isEmpty { metricsURLs = [try Self.metricsURL(flags.text("metrics-addr"))] }
         if let url = metricsURLs.first(where: \.isTLS), !isSecure {
             throw Self.mistake("metrics-addr", url.text, "https needs --cert-file and --key-file, or --auto-tls")
         }
         dataDirectory = flags.text("data-dir")
         if flags.bool("debug") { logLevel = .debug }
         readyNotice = flags.text("ready-notice")
-        try setLimits(flags)
+        setLimits(flags)
         switch mode {
         case .grpc:
             relay = try RelaySettings(flags)
@@ -109,20 +119,30 @@ struct ProxySettings: Sendable {
         self.console = console
     }
 
-    private mutating func setLimits(_ flags: CommandFlags) throws(UsageError) {
-        limits.concurrentStreamsMax = UInt32(clamping: flags.uint("max-concurrent-streams"))
-        let bytes = flags.int("max-send-bytes")
-        guard (1...(1 << 30)).contains(bytes) else { throw Self.mistake("max-send-bytes", "\(bytes)", "must be from 1 to \(1 << 30)") }
+    /// As in etcd, a size or a timeout of zero or less selects a built-in value.
+    private mutating func setLimits(_ flags: CommandFlags) {
+        // In etcd, this flag does not apply to gRPC connections.
+        let streams: UInt64 = isUpstreamCommand ? 0 : flags.uint("max-concurrent-streams")
+        if streams > 0 { limits.concurrentStreamsMax = UInt32(clamping: streams) }
+        let sendBytes: Int64 = flags.int("max-send-bytes")
+        leavesSizeToMembers = sendBytes > 1 << 30
         // As members do, with room for what surrounds the keys and values (limits.tsv, "gRPC receive limit").
-        limits.messageBytesMax = Int(bytes) + 524_288
+        if sendBytes > 0, !leavesSizeToMembers { limits.messageBytesMax = Int(sendBytes) + 524_288 }
+        if flags.int("max-recv-bytes") > 0 { members.client.answerBytesMax = Int(clamping: flags.int("max-recv-bytes")) }
         limits.keepaliveMinTime = flags.duration("grpc-keepalive-min-time")
         let silence = flags.duration("grpc-keepalive-interval")
-        limits.keepaliveInterval = silence > .zero ? silence : .seconds(100 * 365 * 86_400)
-        limits.keepaliveTimeout = flags.duration("grpc-keepalive-timeout")
-        members.client.answerBytesMax = Int(clamping: max(1, flags.int("max-recv-bytes")))
-        let memberSilence = flags.duration("dial-keepalive-time")
-        if memberSilence > .zero { members.client.keepaliveTime = memberSilence.seconds }
-        if flags.isSet("dial-keepalive-timeout") { members.client.keepaliveTimeout = flags.duration("dial-keepalive-timeout").seconds }
+        limits.keepaliveInterval = silence > .zero ? max(silence, .seconds(1)) : .seconds(100 * 365 * 86_400)
+        func given(_ name: String) -> Interval? { flags.isSet(name) && flags.duration(name) > .zero ? flags.duration(name) : nil }
+        if let timeout = given("grpc-keepalive-timeout") { limits.keepaliveTimeout = timeout }
+        if let time = given("dial-keepalive-time") { members.client.keepaliveTime = time.seconds }
+        if let timeout = given("dial-keepalive-timeout") { members.client.keepaliveTimeout = timeout.seconds }
+    }
+
+    /// As in etcd, a path is ignored, and `tcp://` means `http://`.
+    private static func metricsURL(_ text: String) throws(UsageError) -> TransportURL {
+        guard let scheme = ["http://", "https://", "tcp://"].first(where: text.hasPrefix) else { return try url("metrics-addr", text) }
+        let server: Substring = TransportURL.server(in: text.dropFirst(scheme.count)).text
+        return try url("metrics-addr", "\(scheme == "tcp://" ? "http://" : scheme)\(server)")
     }
 
     private static func security(_ flags: CommandFlags) throws(UsageError) -> TransportSecurity {
@@ -135,9 +155,6 @@ struct ProxySettings: Sendable {
             security.requiresClientCertificate = true
         }
         if !flags.text("client-crl-file").isEmpty { security.revocationsFile = flags.text("client-crl-file") }
-        guard security.revocationsFile == nil || security.authoritiesFile != nil else {
-            throw UsageError("--client-crl-file needs --trusted-ca-file: without it clients are not asked for a certificate")
-        }
         // `isAutomatic` stays false. It would turn off the check of clients' certificates, which does not depend on who made the proxy's own.
         security.cipherSuites = flags.list("listen-cipher-suites")
         for name in security.cipherSuites where CipherSuites.meaning(of: name) == .unknown {

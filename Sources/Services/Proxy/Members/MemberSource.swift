@@ -19,6 +19,7 @@ struct MemberSource: Sendable {
     var followsIfAdvertised: Bool = false
     /// The proxy was started by one of etcd's three commands. They follow etcd where `etcd-proxy` behaves differently.
     var isUpstreamCommand: Bool = false
+    var warnings: [String] = []
 
     struct Peers: Sendable {
         var urls: [TransportURL]
@@ -42,10 +43,14 @@ struct MemberSource: Sendable {
     init(client: ClientConfiguration) { self.client = client }
 
     init(_ flags: CommandFlags, isUpstreamCommand: Bool) throws(UsageError) {
-        client = ClientConfiguration(endpoints: flags.list("endpoints").map { Endpoint($0) })
-        for endpoint in client.endpoints {
+        let endpoints: [Endpoint] = Self.endpoints(flags)
+        client = ClientConfiguration(endpoints: endpoints)
+        for endpoint in endpoints {
             guard case .malformed(let reason) = endpoint.place else { continue }
-            throw ProxySettings.mistake("endpoints", endpoint.text, "\(reason); write host:port or a URL")
+            let mistake: UsageError = ProxySettings.mistake("endpoints", endpoint.text, "\(reason); write host:port or a URL")
+            client.endpoints.removeAll { $0 == endpoint }
+            guard isUpstreamCommand, !client.endpoints.isEmpty else { throw mistake }
+            warnings.append("ignoring an endpoint: \(mistake.message)")
         }
         func file(_ name: String) -> String? { flags.text(name).isEmpty ? nil : flags.text(name) }
         var security = ClientSecurity()
@@ -66,6 +71,11 @@ struct MemberSource: Sendable {
         self.isUpstreamCommand = isUpstreamCommand
         followsIfAdvertised = !isUpstreamCommand && !flags.isSet("endpoints-auto-sync-interval")
         refreshInterval = followsIfAdvertised ? .seconds(5) : flags.duration("endpoints-auto-sync-interval")
+    }
+
+    /// The items of `--endpoints`. Templates often leave an empty item, and Docker's variables for linked containers begin with `tcp://`.
+    static func endpoints(_ flags: CommandFlags) -> [Endpoint] {
+        flags.list("endpoints").map(\.withoutOuterWhitespace).filter { !$0.isEmpty }.map { Endpoint(String($0.trimmingPrefix("tcp://"))) }
     }
 }
 

@@ -34,10 +34,10 @@ struct TunnelSettings: Sendable {
         }
         readyNotice = flags.text("ready-notice")
         targets = []
-        for text in flags.list("endpoints") {
+        for endpoint in MemberSource.endpoints(flags) {
             // Connections are passed on as they are: with TLS or without is the clients' affair.
-            guard case .tcp(let host, let port) = Endpoint(text).place else {
-                throw UsageError("error parsing endpoint \"\(text)\": write host:port")
+            guard case .tcp(let host, let port) = endpoint.place else {
+                throw UsageError("error parsing endpoint \"\(endpoint.text)\": write host:port")
             }
             targets.append(ServiceRecord(target: host, port: port))
         }

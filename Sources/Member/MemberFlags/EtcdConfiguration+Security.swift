@@ -84,7 +84,7 @@ extension EtcdConfiguration {
             ("listen-client-urls", listenClientURLs, clientSecurity, "--cert-file, --key-file"),
             ("listen-client-http-urls", listenClientHTTPURLs, clientSecurity, "--cert-file, --key-file"),
             ("listen-metrics-urls", listenMetricsURLs, clientSecurity, "--cert-file, --key-file"),
-            ("listen-peer-urls", listenPeerURLs, peerSecurity, "--peer-cert-file, --peer-key-file"),
+            ("listen-peer-urls", runsAsProxy ? [] : listenPeerURLs, peerSecurity, "--peer-cert-file, --peer-key-file"),
         ] where security.identity == nil && !security.isAutomatic {
             guard let url = urls.first(where: \.isTLS) else { continue }
             throw UsageError("\(flags.describe(flag)): TLS key/cert (\(files)) must be provided for url \(url.text) with HTTPS scheme")

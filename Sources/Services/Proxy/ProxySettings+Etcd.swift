@@ -11,13 +11,15 @@ extension ProxySettings {
     init(_ flags: EtcdConfiguration, _ peers: MemberSource.Peers) {
         let role = flags.proxy ?? flags.settings.map { EtcdConfiguration.ProxyRole($0) } ?? EtcdConfiguration.ProxyRole()
         var client = ClientConfiguration(endpoints: [])
-        // As in etcd, the TLS flags about clients hold in both directions, and without them those about members.
-        let security = flags.clientSecurity == TransportSecurity() ? flags.peerSecurity : flags.clientSecurity
+        // As in etcd, the client TLS flags apply in both directions, and the peer flags fill in if there is no client certificate.
+        let own: TransportSecurity = flags.clientSecurity
+        let hasCertificate: Bool = own.identity != nil || own.clientIdentity != nil
+        let security: TransportSecurity = hasCertificate ? own : flags.peerSecurity
         let identity = security.clientIdentity ?? security.identity
-        client.security.authoritiesFile = security.authoritiesFile
+        client.security.authoritiesFile = own.authoritiesFile ?? security.authoritiesFile
         client.security.certificateFile = identity?.certificateFile
         client.security.keyFile = identity?.keyFile
-        client.security.trustsAnyServer = !security.isVerifiable
+        client.security.trustsAnyServer = !own.isVerifiable || own == TransportSecurity() && !security.isVerifiable
         var members = MemberSource(client: client)
         members.isUpstreamCommand = true
         members.peers = peers
@@ -26,7 +28,10 @@ extension ProxySettings {
         metricsURLs = flags.listenMetricsURLs
         self.security = flags.clientSecurity
         selfSignedYears = flags.selfSignedYears
-        dataDirectory = flags.dataDirectory
+        // Clients may have pinned a certificate that an earlier release generated in `fixtures`.
+        let fixtures: String = flags.dataDirectory + "/fixtures/proxy"
+        certificateDirectory = (try? Files.kind(fixtures)) != nil ? fixtures : flags.proxyDirectory + "/clientCerts"
+        advertisedHosts = flags.advertiseClientURLs.map(\.host)
         relay.isReadOnly = role.isReadOnly
         relay.sharesWork = false
         gateway = GatewaySettings(

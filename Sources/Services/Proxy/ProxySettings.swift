@@ -21,7 +21,10 @@ struct ProxySettings: Sendable {
     var metricsURLs: [TransportURL] = []
     var security = TransportSecurity()
     var selfSignedYears: UInt64 = 1
-    var dataDirectory = "default.proxy"
+    /// Where the certificate of `--auto-tls` is kept.
+    var certificateDirectory: String = "default.proxy/fixtures/proxy"
+    /// Names for that certificate, in addition to the listeners' hosts.
+    var advertisedHosts: [String] = []
     var members: MemberSource
     var relay = RelaySettings()
     var gateway = GatewaySettings()
@@ -74,7 +77,7 @@ struct ProxySettings: Sendable {
         if let url = metricsURLs.first(where: \.isTLS), !isSecure {
             throw Self.mistake("metrics-addr", url.text, "https needs --cert-file and --key-file, or --auto-tls")
         }
-        dataDirectory = flags.text("data-dir")
+        certificateDirectory = (flags.text("data-dir").isEmpty ? "." : flags.text("data-dir")) + "/fixtures/proxy"
         if flags.bool("debug") { logLevel = .debug }
         readyNotice = flags.text("ready-notice")
         setLimits(flags)

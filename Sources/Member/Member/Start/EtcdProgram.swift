@@ -133,7 +133,10 @@ package enum EtcdProgram {
     /// `peerURLs`: nil if the members have yet to be found.
     private static func serve(as proxy: Proxy, _ flags: EtcdConfiguration, _ peerURLs: [TransportURL]?, _ logger: Logger) -> Int32 {
         do {
-            let dialer = try MemberSecurity(flags, logger: logger).dialer
+            // The proxy loads or generates its own certificate for clients.
+            var peerFlags: EtcdConfiguration = flags
+            peerFlags.clientSecurity = TransportSecurity()
+            let dialer = try MemberSecurity(peerFlags, logger: logger).dialer
             return proxy(flags, { try peerURLs ?? FounderSearch.peerURLs(flags, logger: logger) }, dialer, logger)
         } catch {
             logger.error("the proxy cannot start", ["error": .error(error)])

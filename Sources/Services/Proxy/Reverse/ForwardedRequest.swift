@@ -18,6 +18,9 @@ final class ForwardedRequest: HTTP1ClientHandler, TimerHandler {
     /// The member says which pages may read the answer. Outside the v2 API the gate has, and a browser refuses the fields if they come twice.
     private let passesAccessFields: Bool
     private let isScrape: Bool
+    private let fields: [(name: String, value: String)]
+    /// Over TLS, a member could mistake the name in the proxy's certificate for this request's user.
+    private let needsLogin: Bool
 
     private var members: [Endpoint] = []
     private var endpoint: Endpoint?
@@ -42,8 +45,8 @@ final class ForwardedRequest: HTTP1ClientHandler, TimerHandler {
         isScrape = request.path == "/metrics"
         began = proxy.context.loop.now
         passesAccessFields = !request.isOfConsole && request.path.hasPrefix("/v2/")
-        var fields = ForwardedFields.request(request.headers, client: client).filter { $0.name != HTTPRequest.consoleHeader }
-        if proxy.connections.showsName, request.path.hasPrefix("/v2/") { fields = ForwardedFields.named(fields) }
+        fields = ForwardedFields.request(request.headers, client: client).filter { $0.name != HTTPRequest.consoleHeader }
+        needsLogin = proxy.connections.showsName && request.path.hasPrefix("/v2/")
         // The server leaves the body out of its answer to HEAD, and says how long it is.
         self.request = HTTP1ClientRequest(
             method == "HEAD" ? "GET" : method, request.target, headers: fields,
@@ -76,6 +79,7 @@ final class ForwardedRequest: HTTP1ClientHandler, TimerHandler {
         self.connection = connection
         isOnKeptConnection = connection.isIdle
         if !isOnKeptConnection, proxy.times.isBuiltIn { request.connectTimeout = proxy.times.dial + proxy.directory.connectAllowance }
+        if needsLogin { request.headers = connection.url.isTLS ? ForwardedFields.named(fields) : fields }
         connection.begin(request, self)
     }
 

@@ -13,12 +13,17 @@ final class CallerIdentity {
     private let token: Bytes
     let wantsLeader: Bool
     private let clientAPIVersion: Bytes
+    /// When `TokenRefresh` next shows the token to the members. Never, unless it is a simple token.
+    var tokenRefreshAt: Instant
     private var heads: [(method: UInt8, head: GRPCRequestHead)] = []
 
     /// `token`: in the place of that which the client sends.
     init(number: UInt64, _ metadata: borrowing CallMetadata, token ownToken: String? = nil) {
         self.number = number
         token = ownToken.map { Bytes($0) } ?? Bytes(copying: metadata.tokenBytes)
+        // A JWT has two dots.
+        let isSimpleToken: Bool = token.array.count { $0 == UInt8(ascii: ".") } == 1
+        tokenRefreshAt = isSimpleToken ? Instant(nanoseconds: .min) : .distantFuture
         wantsLeader = metadata.hasLeader
         clientAPIVersion = Bytes(copying: metadata.clientAPIVersionBytes)
         // It says that a gateway speaks for its clients. Members then never take the name in the proxy's own certificate for the user.

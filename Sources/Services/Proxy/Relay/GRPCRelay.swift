@@ -51,6 +51,9 @@ final class GRPCRelay: GRPCService, TimerHandler {
     /// Nil without `--resolver-prefix`.
     private let registration: ProxyRegistration?
 
+    /// Nil in `grpc` mode.
+    var tokenRefresh: TokenRefresh?
+
     private var lastCallID = TrackedCall.ID(proxy: Entropy.number(), number: 0)
 
     // Of the reads.
@@ -195,7 +198,9 @@ final class GRPCRelay: GRPCService, TimerHandler {
             let name = server.userName(stream)
             if !name.isEmpty { return clients.client(named: name, users, of: stream, metadata, server, now: channel.loop.now) }
         }
-        return clients.client(of: stream, metadata, server)
+        let client: RelayClient = clients.client(of: stream, metadata, server)
+        tokenRefresh?.noteUse(by: client.caller)
+        return client
     }
 
     static let readOnlyText = "this proxy lets only reads pass"

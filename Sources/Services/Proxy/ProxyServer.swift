@@ -55,6 +55,7 @@ struct ProxyServer {
             let directory = MemberDirectory(channel, settings.members, own, metrics: metrics, logger: logger)
             let relay = try GRPCRelay(channel: channel, settings: settings.relay, metrics: metrics, logger: logger)
             if settings.mode == .http { relay.tokenRefresh = TokenRefresh(channel, directory) }
+            if settings.isUpstreamHTTPProxy { relay.affinity = MemberAffinity(channel) }
             let (limits, scraperLimits, connectionsToMembers) = try limits()
             var connections = ReverseProxy.Connections()
             connections.isTLSDefault = channel.configuration.security.isDefault

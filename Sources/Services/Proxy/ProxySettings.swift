@@ -44,6 +44,8 @@ struct ProxySettings: Sendable {
     var readyNotice: String = ""
 
     var isUpstreamCommand: Bool { members.isUpstreamCommand }
+    /// The command is `etcd --proxy`.
+    var isUpstreamHTTPProxy: Bool { isUpstreamCommand && mode == .http }
 
     init(mode: Mode, listenURLs: [TransportURL], members: MemberSource) {
         self.mode = mode

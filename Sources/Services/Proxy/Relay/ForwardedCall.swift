@@ -73,8 +73,9 @@ final class ForwardedCall: GRPCClientCallHandler, TimerHandler {
         let call = GRPCClientCall(caller.head(method), deadline: deadline, self)
         self.call = call
         call.partsAboveBytes = Self.wholeBytesMax
-        let member = method.isTrackable && mayTrack ? relay.channel.nextMember() : nil
-        tracked = member.flatMap { $0.callIndex == 0 ? nil : TrackedCall(id: relay.nextCallID(), after: $0.callIndex) }
+        let isTrackable: Bool = method.isTrackable && mayTrack
+        let member = relay.affinity?.nextMember() ?? (isTrackable ? relay.channel.nextMember() : nil)
+        tracked = member.flatMap { !isTrackable || $0.callIndex == 0 ? nil : TrackedCall(id: relay.nextCallID(), after: $0.callIndex) }
         call.send(tracked?.message(toRun: request) ?? request)
         call.closeSend()
         if member?.connection.start(call) != true { relay.channel.start(call) }
@@ -178,6 +179,7 @@ final class ForwardedCall: GRPCClientCallHandler, TimerHandler {
         guard let connection else { return relay.failed(self, status) }
         if tracked != nil, let index = TrackedCall.index(inRefusal: status.code, status.message) { return sendAnew(after: index, on: connection) }
         if tracked != nil, Self.isUnreadable(status) || status.message == GRPCError.authOldRevision.text { return sendUntracked() }
+        if status.code == GRPCCode.unavailable { relay.affinity?.leave(connection) }
         guard mayRepeat(status, connection) else {
             guard let tracked, status.code == GRPCCode.unavailable, !CallInquiry.hasWaitedForCluster(status) else {
                 return relay.failed(self, status)

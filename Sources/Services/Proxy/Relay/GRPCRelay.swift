@@ -53,6 +53,8 @@ final class GRPCRelay: GRPCService, TimerHandler {
 
     /// Nil in `grpc` mode.
     var tokenRefresh: TokenRefresh?
+    /// Nil: the members take turns.
+    var affinity: MemberAffinity?
 
     private var lastCallID = TrackedCall.ID(proxy: Entropy.number(), number: 0)
 

@@ -13,6 +13,8 @@ final class ProxyPages: HTTPService {
     private let reverse: ReverseProxy
     /// Only metrics and health are served: who may see them may not write.
     private let isForScrapers: Bool
+    /// Nil: the members' states decide whether the proxy is healthy.
+    var readCheck: ReadHealthCheck?
     unowned var server: HTTPServer! { didSet { reverse.server = server } }
 
     init(_ settings: ProxySettings, _ metrics: ProxyMetrics, _ reverse: ReverseProxy, isForScrapers: Bool = false) {
@@ -31,7 +33,7 @@ final class ProxyPages: HTTPService {
         // As in etcd: one proxy shows its own metrics there, the other those of a member.
         case "/metrics" where mode == .http: answerMetrics(stream)
         case "/metrics": reverse.forward(stream, request)
-        case "/health" where isForScrapers: answerHealth(stream)
+        case "/health" where isForScrapers || readCheck != nil: answerHealth(stream)
         case _ where isForScrapers: answer(stream, 404, "text/plain; charset=utf-8", "404 page not found\n")
         // A console takes these requests first.
         case "/ui", "/ui/": server.respond(stream, status: 404, headers: ConsolePages.turnedOff.headers, body: ConsolePages.turnedOff.body)
@@ -60,9 +62,16 @@ final class ProxyPages: HTTPService {
     }
 
     private func answerHealth(_ stream: StreamHandle) {
-        let isHealthy = directory.members.contains { $0.state.takesCalls }
-        let reason = isHealthy ? "" : "no member takes calls"
-        answer(stream, isHealthy ? 200 : 503, "application/json", "{\"health\":\"\(isHealthy)\",\"reason\":\"\(reason)\"}")
+        if let readCheck { return readCheck.check { [self] in answerHealth(stream, fault: $0) } }
+        answerHealth(stream, fault: directory.members.contains(where: \.state.takesCalls) ? nil : "no member takes calls")
+    }
+
+    private func answerHealth(_ stream: StreamHandle, fault: String?) {
+        var text = ByteBuffer()
+        text.append("{\"health\":\"\(fault == nil)\",\"reason\":")
+        text.append(jsonString: fault ?? "")
+        text.append("}")
+        server.respond(stream, status: fault == nil ? 200 : 503, headers: [("Content-Type", "application/json")], body: Bytes(text.freeze()))
     }
 
     private func answerMetrics(_ stream: StreamHandle) { answer(stream, 200, MetricsRegistry.contentType, metrics.registry.exposition()) }

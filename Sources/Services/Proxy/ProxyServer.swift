@@ -72,7 +72,9 @@ struct ProxyServer {
             let gate: ProxyGate = ProxyGate(
                 settings.gateway, console: settings.console, members: MemberVerdicts(forwarding, dialer), named: settings.namedSites)
             let console = consoleSettings(channel.configuration, directory, dialer).map { ConsolePages($0, loop: loop, next: pages) }
-            let server = HTTPServer(loop: loop, limits: limits, group: group, grpc: relay, http: console ?? pages, gate: gate, delegate: delegate)
+            let calls: CallCounters? = settings.isUpstreamCommand ? metrics.registerServerFamilies() : nil
+            let server = HTTPServer(
+                loop: loop, limits: limits, group: group, calls: calls, grpc: relay, http: console ?? pages, gate: gate, delegate: delegate)
             console?.server = server
             relay.server = server
             pages.server = server
@@ -81,16 +83,15 @@ struct ProxyServer {
                 loop: loop, limits: scraperLimits, group: scraperGroup, http: pagesForScrapers,
                 gate: settings.scraperSites.map(SiteGate.init), delegate: delegate)
             pagesForScrapers.server = scrapers
+            if settings.isUpstreamCommand, settings.mode == .grpc {
+                pages.readCheck = ReadHealthCheck(channel, directory, metrics.registry)
+                pagesForScrapers.readCheck = pages.readCheck
+            }
             directory.start()
             relay.start()
             for listener in listeners { try server.serve(listener) }
             for listener in metricsListeners { try scrapers.serve(listener) }
-            logger.info(
-                "ready to serve client requests",
-                [
-                    "mode": .string(settings.mode.rawValue), "listen-addr": .strings(settings.listenURLs.map(\.text)),
-                    "endpoints": .strings(channel.configuration.endpoints.map(\.text)),
-                ])
+            logStart(endpoints: channel.configuration.endpoints)
             settings.console?.announce(settings.listenURLs, listeners, to: logger)
             let notice: ReadyNotice? = ReadyNotice(settings.readyNotice, on: loop, dialer: dialer) { directory.fitMemberURLs }
             defer { withExtendedLifetime(notice) {} }
@@ -108,6 +109,24 @@ struct ProxyServer {
             channel.close()
             return 0
         } catch { throw StartError("\(error)") }
+    }
+
+    /// Scripts wait for these lines, so etcd's commands also log them in etcd's words.
+    private func logStart(endpoints: [Endpoint]) {
+        for url in settings.listenURLs where settings.isUpstreamCommand {
+            switch settings.mode {
+            case .http: logger.info("v2 proxy started listening on client requests", ["host": .string(url.text)])
+            case .grpc:
+                logger.info("listening for gRPC proxy client requests", ["address": .string(url.address)])
+                logger.info("started gRPC proxy", ["address": .string(url.address)])
+            }
+        }
+        logger.info(
+            "ready to serve client requests",
+            [
+                "mode": .string(settings.mode.rawValue), "listen-addr": .strings(settings.listenURLs.map(\.text)),
+                "endpoints": .strings(endpoints.map(\.text)),
+            ])
     }
 
     /// Logs the remedy once if a member's certificate lacks the domain of `--discovery-srv`.

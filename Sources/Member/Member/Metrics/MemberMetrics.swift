@@ -9,6 +9,7 @@ import MemberFlags
 import MemberPages
 import Raft
 import Replica
+import Service
 import Storage
 import Synchronization
 

@@ -5,7 +5,7 @@ import EtcdWire
 import Synchronization
 
 /// gRPC calls of all client loops (metrics.tsv, `grpc_server_…`). Each loop counts its own; they are added up when they are asked for.
-final class CallMetrics: Sendable {
+package final class CallMetrics: Sendable {
     private let isTiming: Bool
     private let loops = Mutex<[CallCounters]>([])
 
@@ -15,7 +15,7 @@ final class CallMetrics: Sendable {
         let labels: String
     }
 
-    init(_ registry: MetricsRegistry, isTiming: Bool) {
+    package init(_ registry: MetricsRegistry, isTiming: Bool) {
         self.isTiming = isTiming
         let methods = GRPCMethod.allCases.ordered { ($0.service.rawValue, $0.name) < ($1.service.rawValue, $1.name) }.map { call in
             Method(
@@ -51,7 +51,7 @@ final class CallMetrics: Sendable {
     }
 
     /// The counters of one more client loop.
-    func addLoop() -> CallCounters {
+    package func addLoop() -> CallCounters {
         let counters = CallCounters(isTiming: isTiming)
         loops.withLock { $0.append(counters) }
         return counters

@@ -10,6 +10,8 @@ final class ProxyGate: RequestGate {
     private let console: ConsoleGate?
     private let members: MemberVerdicts?
     private let named: SiteRules
+    /// Nil: JSON requests are not counted.
+    var jsonSeries: CountedTranslation.Series?
 
     /// `named`: the pages that pass also when the members cannot be asked. Without `members`, the proxy decides alone.
     init(
@@ -52,8 +54,14 @@ final class ProxyGate: RequestGate {
             }
         }
         if let console, isForConsole { return console.admit(head, isSecure: isSecure) }
-        guard Gateway.isV2(head.target) else { return gateway.admit(head, isSecure: isSecure, namedOrigin: namedOrigin) }
+        guard Gateway.isV2(head.target) else { return routed(gateway.admit(head, isSecure: isSecure, namedOrigin: namedOrigin)) }
         return Admission(answer: gateway.refusal(ofForeignPage: head, namedOrigin: namedOrigin))
+    }
+
+    private func routed(_ admission: consuming Admission) -> Admission {
+        guard let jsonSeries, let translation = admission.translation else { return admission }
+        admission.translation = CountedTranslation(translation, jsonSeries)
+        return admission
     }
 
     private static let undecided: PlainAnswer = Failure.answer(

@@ -18,18 +18,27 @@ struct ReverseMetrics {
     /// Clients may send any word as a method, and each would be a metric of its own.
     private static func label(_ method: String) -> (name: String, value: String) { ("method", methods.contains(method) ? method : "other") }
 
-    func began(_ method: String) {
-        registry.counter("etcd_proxy_requests_total", help: "Plain HTTP requests received from clients.", labels: [Self.label(method)]).add()
-    }
+    func began(_ method: String) { requests(method).add() }
 
     func answered(_ method: String, status: Int, after time: Interval) {
+        responses(method, status: status).add()
+        durations(method).observe(time.seconds)
+    }
+
+    func requests(_ method: String) -> Counter {
+        registry.counter("etcd_proxy_requests_total", help: "Plain HTTP requests received from clients.", labels: [Self.label(method)])
+    }
+
+    func responses(_ method: String, status: Int) -> Counter {
         let labels = [Self.label(method), ("code", String(status))]
-        registry.counter("etcd_proxy_handled_total", help: "Plain HTTP requests that a member has answered, by response status.", labels: labels)
-            .add()
+        return registry.counter(
+            "etcd_proxy_handled_total", help: "Plain HTTP requests that a member has answered, by response status.", labels: labels)
+    }
+
+    func durations(_ method: String) -> Histogram {
         registry.histogram(
             "etcd_proxy_handling_duration_seconds", help: "Time until a member began to respond to a plain HTTP request.",
-            bounds: Histogram.exponential(start: 0.0005, factor: 2, count: 13), labels: [Self.label(method)]
-        ).observe(time.seconds)
+            bounds: Histogram.exponential(start: 0.0005, factor: 2, count: 13), labels: [Self.label(method)])
     }
 
     func lost(_ method: String, _ loss: Loss) {

@@ -12,6 +12,8 @@ final class ProxyGate: RequestGate {
     private let named: SiteRules
     /// Nil: JSON requests are not counted.
     var jsonSeries: CountedTranslation.Series?
+    /// Whether JSON requests are now forwarded as they are.
+    var forwardsJSON: () -> Bool = { false }
 
     /// `named`: the pages that pass also when the members cannot be asked. Without `members`, the proxy decides alone.
     init(
@@ -60,7 +62,7 @@ final class ProxyGate: RequestGate {
 
     private func routed(_ admission: consuming Admission) -> Admission {
         guard let jsonSeries, let translation = admission.translation else { return admission }
-        admission.translation = CountedTranslation(translation, jsonSeries)
+        admission.translation = forwardsJSON() ? nil : CountedTranslation(translation, jsonSeries)
         return admission
     }
 

@@ -8,6 +8,7 @@ import EtcdPlatform
 final class ProxyPages: HTTPService {
     private let mode: ProxySettings.Mode
     private let isReadOnly: Bool
+    private let mayForwardJSON: Bool
     private let directory: MemberDirectory
     private let metrics: ProxyMetrics
     private let reverse: ReverseProxy
@@ -20,6 +21,7 @@ final class ProxyPages: HTTPService {
     init(_ settings: ProxySettings, _ metrics: ProxyMetrics, _ reverse: ReverseProxy, isForScrapers: Bool = false) {
         mode = settings.mode
         isReadOnly = settings.relay.isReadOnly
+        mayForwardJSON = settings.mayForwardJSON
         directory = reverse.directory
         self.metrics = metrics
         self.reverse = reverse
@@ -54,7 +56,8 @@ final class ProxyPages: HTTPService {
     static func isOfMembers(_ path: String) -> Bool { ofMembers.contains { $0 == path || $0.hasSuffix("/") && path.hasPrefix($0) } }
 
     private func forward(_ stream: StreamHandle, _ request: HTTPRequest) {
-        guard Self.isOfMembers(request.path) else { return answer(stream, 404, "text/plain; charset=utf-8", "404 page not found\n") }
+        let isJSON: Bool = mayForwardJSON && ["/v3/", "/v3beta/", "/v3alpha/"].contains(where: request.path.hasPrefix)
+        guard isJSON || Self.isOfMembers(request.path) else { return answer(stream, 404, "text/plain; charset=utf-8", "404 page not found\n") }
         guard !isReadOnly || ["GET", "HEAD"].contains(request.method) else {
             return answer(stream, 501, "text/plain; charset=utf-8", "this proxy lets only reads pass\n")
         }
@@ -84,7 +87,8 @@ final class ProxyPages: HTTPService {
         }
         var text = ByteBuffer()
         text.append("{\"endpoints\":[")
-        for (index, member) in directory.standings.filter(\.state.takesCalls).enumerated() {
+        let usesAll: Bool = mayForwardJSON && directory.lacksGRPC
+        for (index, member) in directory.standings.filter({ usesAll || $0.state.takesCalls }).enumerated() {
             if index > 0 { text.append(",") }
             text.append(jsonString: reverse.url(member.endpoint)?.text ?? member.endpoint.text)
         }

@@ -72,6 +72,7 @@ struct ProxyServer {
             let gate: ProxyGate = ProxyGate(
                 settings.gateway, console: settings.console, members: MemberVerdicts(forwarding, dialer), named: settings.namedSites)
             if settings.isUpstreamHTTPProxy { gate.jsonSeries = CountedTranslation.Series(forwarding.metrics) }
+            if settings.mayForwardJSON { gate.forwardsJSON = { directory.lacksGRPC } }
             let console = consoleSettings(channel.configuration, directory, dialer).map { ConsolePages($0, loop: loop, next: pages) }
             let calls: CallCounters? = settings.isUpstreamCommand ? metrics.registerServerFamilies() : nil
             let server = HTTPServer(

@@ -46,6 +46,8 @@ struct ProxySettings: Sendable {
     var isUpstreamCommand: Bool { members.isUpstreamCommand }
     /// The command is `etcd --proxy`.
     var isUpstreamHTTPProxy: Bool { isUpstreamCommand && mode == .http }
+    /// JSON may be forwarded untranslated to members without gRPC. They must not be able to mistake the proxy's certificate for a login.
+    var mayForwardJSON: Bool { isUpstreamHTTPProxy && gateway.isEnabled && !members.showsName }
 
     init(mode: Mode, listenURLs: [TransportURL], members: MemberSource) {
         self.mode = mode

@@ -57,6 +57,9 @@ final class MemberDirectory: TimerHandler {
     var connectAllowance: Interval { channel.connectAllowance }
     /// Grows when a member may have been started anew, or begins to get calls.
     private(set) var generation: Int = 0
+    /// No member has ever answered over gRPC. They may advertise the ports of `--listen-client-http-urls`.
+    var lacksGRPC: Bool { !hasSeenGRPC && !members.isEmpty && members.allSatisfy { $0.state != .unknown } }
+    private var hasSeenGRPC: Bool = false
 
     /// Where the members are, as the cluster or DNS says; empty before that is known.
     private var listed: [Endpoint] = []
@@ -233,6 +236,7 @@ final class MemberDirectory: TimerHandler {
     private func take(_ answer: StatusQuestion.Answer, of endpoint: Endpoint) {
         if let callIndex = answer.callIndex { channel.note(callIndex: callIndex, of: endpoint) }
         let isThere: Bool = answer.state != .away && answer.state != .unknown && members.contains { $0.endpoint == endpoint }
+        if isThere, !answer.isUnimplemented { hasSeenGRPC = true }
         if let history = answer.history { sides.histories[endpoint.text] = history }
         if let index = answer.callIndex { sides.note(index: index, of: endpoint, leads: answer.state == .leads, among: members.map(\.endpoint)) }
         if isThere { sides.note(answer.side, of: endpoint) } else { sides.forget(endpoint) }

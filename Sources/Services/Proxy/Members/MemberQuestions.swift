@@ -11,6 +11,8 @@ final class StatusQuestion: GRPCClientCallHandler {
         var callIndex: UInt64?
         /// It has given the short answer that ours have for proxies.
         var isOurs: Bool = false
+        /// The port has responded, but does not know the method.
+        var isUnimplemented: Bool = false
         var side: MemberSides.Side?
         /// For `KnownHistories`. Nil: it has told nothing about that.
         var history: Etcdserverpb.StatusResponse??
@@ -28,7 +30,7 @@ final class StatusQuestion: GRPCClientCallHandler {
             if status.message == GRPCError.noLeader.text { return done(Answer(state: .leaderless)) }
             if status.message == Etcdserverpb.StatusResponse.fenced { return done(Answer(state: .away, history: .some(nil))) }
             let isAway = [GRPCCode.unavailable, GRPCCode.deadlineExceeded, GRPCCode.cancelled].contains(status.code)
-            return done(isAway ? Answer(state: .away) : Answer(state: .answers, callIndex: 0))
+            return done(isAway ? Answer(state: .away) : Answer(state: .answers, callIndex: 0, isUnimplemented: status.code == GRPCCode.unimplemented))
         }
         let side: MemberSides.Side? =
             answer.leader == 0 ? nil : MemberSides.Side(cluster: answer.header?.clusterID ?? 0, leader: answer.leader)

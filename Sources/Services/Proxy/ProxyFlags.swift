@@ -86,7 +86,9 @@ enum ProxyFlags {
         CommandFlag("namespace", nil, .string, "", "prefix added to all keys that clients use"),
         CommandFlag("resolver-prefix", nil, .string, "", "prefix of the keys under which proxies register, so that clients find them"),
         CommandFlag("resolver-ttl", nil, .int, "0", "seconds until a proxy's registration expires after the proxy is gone"),
-        CommandFlag("advertise-client-url", nil, .string, "127.0.0.1:23790", "client address that this proxy registers"),
+        CommandFlag(
+            "advertise-client-url", nil, .string, "127.0.0.1:23790",
+            "address that the proxy registers and lists as a member; empty: list the real members; if not given, etcd-proxy detects it"),
         CommandFlag("experimental-leasing-prefix", nil, .string, "", "has no effect: linearizable reads always ask the cluster"),
         CommandFlag(
             "experimental-serializable-ordering", nil, .bool, "false",

@@ -106,6 +106,7 @@ struct ProxySettings: Sendable {
         name(
             SiteRules(cors: origins, hostWhitelist: hosts, ownNames: names),
             scope: SiteRules.Scope(refusesForeignSites: flags.bool("refuse-foreign-sites"), hasConsole: flags.bool("enable-ui")))
+        if mode == .grpc, !isUpstreamCommand, !flags.isSet("advertise-client-url") { relay.advertise(listener: url) }
         if flags.bool("enable-ui") { enableConsole(isReadOnly: flags.bool("ui-read-only"), hostNames: names) }
     }
 

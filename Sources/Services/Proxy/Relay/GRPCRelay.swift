@@ -241,8 +241,18 @@ final class GRPCRelay: GRPCService, TimerHandler {
     /// As in etcd, a client that asks for the members learns where the proxies are: those that are registered, or else this one.
     private func listProxies(_ stream: StreamHandle) {
         var members = registration?.members ?? []
-        if members.isEmpty { members = [ProxyRecord(address: settings.advertisedAddress, host: ProxyRecord.ownHost).member] }
+        if members.isEmpty { members = [ProxyRecord(address: ownAddress(for: stream), host: ProxyRecord.ownHost).member] }
         server.respond(stream, message: Etcdserverpb.MemberListResponse.with { $0.members = members }.encoded())
+    }
+
+    /// The address that the client has used is also right behind a port mapping. JSON clients need it as a URL.
+    private func ownAddress(for stream: StreamHandle) -> String {
+        guard let listener = settings.unadvertisedListener else { return settings.advertisedAddress }
+        let authority: String = server.field(":authority", of: stream) ?? server.field("host", of: stream) ?? ""
+        // Some Go clients send a description of their endpoints instead.
+        let isAddress: Bool = authority.allSatisfy { $0.isLetter || $0.isNumber || ".-_:[]".contains($0) } && HostAndPort(authority[...]) != nil
+        let address: String = isAddress ? authority : settings.advertisedAddress
+        return server.isTranslated(stream) ? "\(listener.scheme.rawValue)://\(address)" : address
     }
 
     // MARK: Answers

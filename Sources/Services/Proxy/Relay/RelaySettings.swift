@@ -1,5 +1,6 @@
 import CommandLine
 import EtcdBase
+import EtcdPlatform
 
 /// What the relay does beyond passing calls on.
 struct RelaySettings: Sendable, Equatable {
@@ -18,6 +19,8 @@ struct RelaySettings: Sendable, Equatable {
     var resolverSeconds: Int64 = 0
     /// Address of this proxy for clients, as it registers it.
     var advertisedAddress = ""
+    /// The listener, if no address is configured. The member list then shows each client the address that it has used.
+    var unadvertisedListener: TransportURL?
 
     init() {}
 
@@ -39,5 +42,13 @@ struct RelaySettings: Sendable, Equatable {
         guard resolverPrefix.isEmpty || !advertisedAddress.isEmpty else {
             throw UsageError("invalid advertise-client-url \"\": --resolver-prefix needs one")
         }
+    }
+
+    /// Replaces etcd's default address, which only clients on the same machine can reach, and only at the default port.
+    mutating func advertise(listener url: TransportURL) {
+        guard !url.isUnix else { return advertisedAddress = url.text }
+        let isWildcard: Bool = url.host.isEmpty || SocketAddress(numericHost: url.host, port: 0)?.isWildcard == true
+        advertisedAddress = HostAndPort(isWildcard ? DefaultRoute.localAddress ?? "127.0.0.1" : url.host, url.port).description
+        unadvertisedListener = url
     }
 }

@@ -216,6 +216,14 @@ def test_a_certificate_must_match_the_host_in_the_srv_record(names: Names, autho
             assert http(f"https://{proxy.start().address}/version", context=server.security.context)[0] == 200
 
 
+def test_the_gateway_verifies_discovered_members_if_it_has_a_ca(names: Names, authority: Authority, member: Server) -> None:
+    with member_in_dns(names, authority, "other.test") as server, discovering(paths.OURS, "gateway", names) as proxy:
+        assert http(f"https://{proxy.start().address}/version", context=server.security.context)[0] == 200
+        proxy.kill()
+        proxy.options |= {"--trusted-ca-file": str(authority.certificate), "--endpoints": member.address}
+        assert "failed to validate discovered endpoint" in proxy.serve().log()
+
+
 @pytest.mark.parametrize("mode", ["grpc", "gateway"])
 def test_etcd_proxy_requires_the_domain_and_logs_the_remedy(names: Names, authority: Authority, mode: str) -> None:
     flags = ["--discovery-srv=etcd.test", "--endpoints=", f"--cacert={authority.certificate}"]

@@ -5,14 +5,15 @@ import EtcdPlatform
 
 /// Finds the gateway's members through DNS, and follows changes of the records.
 ///
-/// With `verifiesDomain`, a member counts only if its certificate is valid for the domain: whoever forges records has none. Loop's
-/// thread.
+/// With `verifiesDomain`, a member counts only if its certificate is valid for the domain: whoever forges records has none. Otherwise
+/// the record's host is accepted too, and without a CA file any TLS handshake is enough. Loop's thread.
 final class TunnelDiscovery {
     private let source: MemberSource.Records
-    private let client: PooledHTTPClient
+    /// One client for each name that a certificate may be valid for.
+    private let clients: [PooledHTTPClient]
     private let logger: Logger
     private let use: ([ServiceRecord]) -> Void
-    /// Is used while DNS has listed only members without TLS.
+    /// Is used until DNS has listed a usable member.
     private var fallback: [ServiceRecord]
     private var follower: RecordsFollower?
 
@@ -27,7 +28,10 @@ final class TunnelDiscovery {
         self.use = use
         var security = ClientSecurity()
         security.authoritiesFile = authoritiesFile
-        client = PooledHTTPClient(loop, dialer: try security.makeDialer(application: nil).expecting(source.domain))
+        security.trustsAnyServer = !source.verifiesDomain && authoritiesFile == nil
+        let dialer: Dialer = try security.makeDialer(application: nil)
+        let dialers: [Dialer] = (source.verifiesDomain ? [] : [dialer]) + [dialer.expecting(source.domain)]
+        clients = dialers.map { PooledHTTPClient(loop, dialer: $0) }
         follower = RecordsFollower(source, loop) { [weak self] in self?.check($0) }
     }
 
@@ -40,27 +44,29 @@ final class TunnelDiscovery {
             logger.warn("DNS lists no member with TLS", ["srv-server": .string(source.domain), "seen": .string(found.seen)])
             return use(found.urls.isEmpty ? [] : fallback)
         }
-        fallback = []
-        guard source.verifiesDomain else { return use(candidates) }
         var valid: [ServiceRecord] = []
         var missing = candidates.count
         for record in candidates {
             ask(record) { [self] isValid in
                 missing -= 1
                 if isValid { valid.append(record) }
-                if missing == 0 { use(valid) }
+                guard missing == 0 else { return }
+                if !valid.isEmpty { fallback = [] }
+                use(valid + fallback)
             }
         }
     }
 
-    private func ask(_ record: ServiceRecord, _ done: @escaping (Bool) -> Void) {
+    private func ask(_ record: ServiceRecord, attempt: Int = 0, _ done: @escaping (Bool) -> Void) {
         guard let url = try? TransportURL("https://\(record)") else { return done(false) }
         var request = HTTP1ClientRequest("GET", "/version")
         request.limitSilence(to: .seconds(5), total: TunnelServer.connectTimeout)
-        client.send(request, to: [url], bodyBytesMax: 64 << 10) { [logger, source] outcome in
+        clients[attempt].send(request, to: [url], bodyBytesMax: 64 << 10) { [self] outcome in
             // A member that wants a certificate of its clients says so after it has proved its own.
             if case .failure(let failure) = outcome, !failure.reason.contains("remote error: tls") {
-                let advice: String = failure.reason.contains("valid for") ? "; " + source.domainAdvice : ""
+                let hasOtherName: Bool = failure.reason.contains("valid for")
+                if hasOtherName, attempt + 1 < clients.count { return ask(record, attempt: attempt + 1, done) }
+                let advice: String = hasOtherName ? "; " + source.domainAdvice : ""
                 logger.warn("failed to validate discovered endpoint", ["endpoint": .string(url.text), "error": .string(failure.reason + advice)])
                 return done(false)
             }

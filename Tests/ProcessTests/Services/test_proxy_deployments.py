@@ -97,13 +97,13 @@ def test_the_members_decide_how_large_a_value_may_be(member: Server, program: pa
 
 @pytest.mark.parametrize("kind", ["ours", "3.5.16"])
 def test_a_token_in_use_stays_valid_on_every_member(clusters: Clusters, kind: str) -> None:
-    lifetime = 6
-    cluster = clusters(kind, kind, flags=[f"--auth-token-ttl={lifetime}", "--bcrypt-cost=4"])
+    lifetime = 8
+    cluster = clusters(kind, kind, kind, flags=[f"--auth-token-ttl={lifetime}", "--bcrypt-cost=4"])
     with EtcdProxy(paths.OURS, "--proxy", cluster.members) as proxy:
         proxy.serve()
         enable_authentication(cluster)
         token = until(lambda: json.loads(proxy.post("/v3/auth/authenticate", name="root", password="secret")[1])["token"], "a token")
-        throughout(lifetime + 2, lambda: proxy.post("/v3/kv/range", token, key=b"k")[0] != 401, "the token is valid", pause=0.5)
+        throughout(lifetime + 2, lambda: proxy.post("/v3/kv/range", token, key=b"k")[0] != 401, "the token is valid", pause=3.5)
         for one in cluster.members:
             assert one.call("Range", key=b"k", metadata=[("token", token)]).count == 1
 

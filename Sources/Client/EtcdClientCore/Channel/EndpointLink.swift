@@ -30,7 +30,8 @@ final class EndpointLink: ConnectorDelegate, GRPCClientConnectionDelegate, GRPCC
     /// distant one.
     private var overdue: (connector: Connector?, connection: GRPCClientConnection?, address: SocketAddress)?
     private var dialTimer: SilenceTimer?
-    private var usesTunnel: Bool = false
+    private var webProxy: ForwardProxy?
+    private var usesTunnel: Bool { webProxy != nil }
     /// The allowance of the last connection.
     private var formerAllowance: Interval = .zero
     /// Where `connection` leads, until it is ready.
@@ -106,7 +107,7 @@ final class EndpointLink: ConnectorDelegate, GRPCClientConnectionDelegate, GRPCC
         destination.suspectAddresses = suspectAddresses
         let resolver = resolver ?? Resolver(channel.loop)
         self.resolver = resolver
-        if case .tunnel = place { usesTunnel = true }
+        if case .tunnel(_, let proxy) = place { webProxy = proxy }
         // Only the connector can say which step of a tunnel has timed out. Its limit grows with each attempt instead.
         let limits: GRPCClientLimits = channel.limits
         let timeout: Interval = usesTunnel ? limits.dialTimeout.backedOff(times: attempts, upTo: limits.attemptTimeout) : limits.attemptTimeout
@@ -309,7 +310,8 @@ final class EndpointLink: ConnectorDelegate, GRPCClientConnectionDelegate, GRPCC
         guard let dialled else { return fail(nil, reason) }
         // When all addresses have failed, all get their turn again.
         if !suspectAddresses.insert(dialled).inserted { suspectAddresses = [dialled] }
-        fail(reason == "i/o timeout" ? Connector.Failure.timedOut(dialled).goText : nil, reason)
+        let route: String = webProxy.map { " (through the web proxy \($0); to connect directly, add \(endpoint.host) to NO_PROXY)" } ?? ""
+        fail(reason == "i/o timeout" ? Connector.Failure.timedOut(dialled).goText + route : nil, reason + route)
     }
 
     /// The pauses grow from 50 ms to some seconds: a restarted member is found soon, and an unreachable one costs little.

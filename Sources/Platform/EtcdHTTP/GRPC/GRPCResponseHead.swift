@@ -3,6 +3,9 @@ import EtcdBase
 
 /// The header fields of a response and its trailers, and the status that follows from them and from the way in which the stream
 /// ended (PROTOCOL-HTTP2, "Responses" and "Errors").
+///
+/// Unlike in that specification, a response that breaks off without a status is Unavailable, like a broken connection. A load balancer that loses its
+/// connection to the server keeps the client's connection, and only ends or resets the stream.
 struct GRPCResponseHead {
     enum Closing {
         /// With an HTTP/2 error code.
@@ -69,7 +72,8 @@ struct GRPCResponseHead {
         switch closing {
         case .connection(let reason): return GRPCStatus(code: GRPCCode.unavailable, message: reason, mayHaveRun: wasSent)
         case .stream where grpcStatus != nil: return GRPCStatus(code: GRPCCode.internal, message: "unexpected EOF")
-        case .stream(let code) where code != NGHTTP2_NO_ERROR.rawValue: return GRPCResponseHead.reset(code)
+        // A load balancer may reset the stream after its error page. The page's HTTP status is the better explanation.
+        case .stream(let code) where code != NGHTTP2_NO_ERROR.rawValue && (httpStatus == 0 || isGRPC): return reset(code)
         case .stream: break
         }
         guard httpStatus == 200 else {
@@ -79,17 +83,19 @@ struct GRPCResponseHead {
         guard isGRPC else {
             return GRPCStatus(code: GRPCCode.unknown, message: "transport: received unexpected content-type \"\(contentType)\"")
         }
-        return GRPCStatus(code: GRPCCode.internal, message: "server closed the stream without sending trailers")
+        return GRPCStatus(code: GRPCCode.unavailable, message: "server closed the stream without sending trailers")
     }
 
     /// The server does not process a refused stream (RFC 9113 §8.7), nor one beyond the last stream of a GOAWAY, which nghttp2 closes
     /// with the same code.
-    private static func reset(_ code: UInt32) -> GRPCStatus {
+    private func reset(_ code: UInt32) -> GRPCStatus {
         let text = "stream terminated by RST_STREAM with error code: "
         return switch code {
         case NGHTTP2_REFUSED_STREAM.rawValue:
             GRPCStatus(code: GRPCCode.unavailable, message: text + "REFUSED_STREAM", mayHaveRun: false)
-        case NGHTTP2_CANCEL.rawValue: GRPCStatus(code: GRPCCode.cancelled, message: text + "CANCEL")
+        case NGHTTP2_CANCEL.rawValue: GRPCStatus(code: GRPCCode.unavailable, message: text + "CANCEL")
+        // Before a response has begun, this code means that the server rejects the request's header fields.
+        case NGHTTP2_INTERNAL_ERROR.rawValue where hasBegun: GRPCStatus(code: GRPCCode.unavailable, message: text + "INTERNAL_ERROR")
         case NGHTTP2_ENHANCE_YOUR_CALM.rawValue: GRPCStatus(code: GRPCCode.resourceExhausted, message: text + "ENHANCE_YOUR_CALM")
         case NGHTTP2_INADEQUATE_SECURITY.rawValue:
             GRPCStatus(code: GRPCCode.permissionDenied, message: text + "INADEQUATE_SECURITY")

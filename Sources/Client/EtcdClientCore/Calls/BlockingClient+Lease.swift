@@ -83,7 +83,8 @@ extension BlockingClient {
                 try replaceToken(tokenNumber, deadline: limit)
                 guard Clock.now < limit else { throw ClientError(status) }
             case .failure(let status):
-                let mayPass = status.code == GRPCCode.unavailable || channel.isRefusedByLearner(status, exchange.connection)
+                let mayPass: Bool =
+                    RetryRule.repeatsRequest(after: status, isRepeatable: true) || channel.isRefusedByLearner(status, exchange.connection)
                 guard mayPass, Clock.now < limit else { throw ClientError(status) }
                 loop.turn(until: Clock.now + .milliseconds(50))
             }

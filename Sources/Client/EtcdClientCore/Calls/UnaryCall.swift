@@ -166,8 +166,7 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
         }
         // Renewals are repeated through a whole outage, which would flood the log.
         if method != .leaseKeepAlive { channel.onAttemptFailed?(attempt, status) }
-        let mayRepeat = isRepeatable || !status.mayHaveRun
-        guard status.code == GRPCCode.unavailable, mayRepeat, Clock.now < deadline else { return finish(.failure(status)) }
+        guard RetryRule.repeatsRequest(after: status, isRepeatable: isRepeatable), Clock.now < deadline else { return finish(.failure(status)) }
         attempt += 1
         earlierMayHaveRun = earlierMayHaveRun || status.mayHaveRun
         pause()

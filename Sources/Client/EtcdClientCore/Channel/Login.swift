@@ -144,8 +144,3 @@ package final class Login {
         for done in calls { done(failure) }
     }
 }
-
-extension GRPCStatus {
-    /// The reason for a failed login may be gone at the next attempt.
-    package var isPassing: Bool { code == GRPCCode.unavailable || code == GRPCCode.deadlineExceeded }
-}

@@ -60,10 +60,9 @@ package final class LeaseKeeper: TimerHandler {
     }
 
     private func mayPass(_ error: ClientError) -> Bool {
-        // The official etcd reports its own timeouts with any code.
-        let hasTimedOut: Bool = error.code == GRPCCode.deadlineExceeded || error.message.hasSuffix("context deadline exceeded")
+        if channel.isClosed, error.code == GRPCCode.cancelled { return false }
         let isOfOneMember: Bool = channel.isRefusedByLearner(GRPCStatus(code: error.code, message: error.message), nil)
-        return hasTimedOut || isOfOneMember || [GRPCCode.unavailable, GRPCCode.internal].contains(error.code) || channel.login.canMend(error.message)
+        return RetryRule.continuesJob(after: error) || isOfOneMember || channel.login.canMend(error.message)
     }
 
     private func end(_ outcome: Outcome) {

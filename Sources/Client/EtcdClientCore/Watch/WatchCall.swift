@@ -272,9 +272,7 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
             fail(affected.filter { !canMend(status.message, for: $0) }, status)
             return pending.isEmpty ? () : replaceToken(stream.tokenNumber)
         }
-        let isPassing =
-            status.code == GRPCCode.unavailable || status.code == GRPCCode.internal || status.isOK
-            || channel.isRefusedByLearner(status, call.connection)
+        let isPassing: Bool = RetryRule.resumesWatches(after: status) || channel.isRefusedByLearner(status, call.connection)
         if status.message == GRPCError.noLeader.text { backOffWithChannel() }
         if isPassing, !isLeaderlessTooLong(status) { return createLater() }
         fail(affected, status)
@@ -318,7 +316,11 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
         if response.created { return created(response, on: stream) }
         if response.watchID == -1, !response.canceled { return announceProgress(response, on: stream) }
         guard let watcher = stream.byID[response.watchID] else { return }
-        if response.canceled { canceled(watcher, response, on: stream) } else { deliver(response, to: watcher) }
+        guard !response.canceled else { return canceled(watcher, response, on: stream) }
+        // A member sends such a notification before it ends the stream for a change of users. It is hidden like polled progress.
+        let isUnrequestedProgress: Bool = pollsProgress && response.events.isEmpty && watcher.pieces.isEmpty && !watcher.request.progressNotify
+        guard isUnrequestedProgress else { return deliver(response, to: watcher) }
+        watcher.position.noteProgress(through: response.header?.revision ?? 0, isReported: false)
     }
 
     private func created(_ response: Etcdserverpb.WatchResponse, on stream: Stream) {
@@ -355,6 +357,9 @@ package final class WatchCall: GRPCClientCallHandler, TimerHandler {
             return createNext()
         }
         remove(watcher)
+        var response: Etcdserverpb.WatchResponse = response
+        // The receiver must not mistake a lost permission for a compaction.
+        if !response.isCompaction { response.compactRevision = 0 }
         watcher.receiver.received(response)
         createNext()
     }

@@ -36,7 +36,7 @@ final class MirrorEnd {
                 if isWaiting { Self.say("the \(name) answers again") }
                 return answer
             } catch {
-                guard isKnown, Self.mayPass(error) else { throw error }
+                guard isKnown, RetryRule.continuesJob(after: error) else { throw error }
                 if error.isTimeout { silenceMax.noteExpiry(now: Clock.now) }
                 if error.mayHaveRun { doubtUntil = Clock.now + Self.doubtMax }
                 if !isWaiting { Self.say("the \(name) does not answer, and is asked again: \(error)") }
@@ -75,7 +75,7 @@ final class MirrorEnd {
 
     /// Waits a little after an error that may pass, and throws any other.
     func wait(after error: ClientError) throws(ExitError) {
-        guard isKnown, Self.mayPass(error) else { throw exit(error) }
+        guard isKnown, RetryRule.continuesJob(after: error) else { throw exit(error) }
         Self.say("the \(name) does not answer, and is asked again: \(error)")
         pause()
     }
@@ -84,10 +84,6 @@ final class MirrorEnd {
         let end = Clock.now + Interval.milliseconds(500).jittered
         while Clock.now < end { client.loop.turn(until: end) }
         progress.reportIfDue()
-    }
-
-    private static func mayPass(_ error: ClientError) -> Bool {
-        error.isUnavailable || error.isTimeout || error.isNoLeader || error.known == .requestTooManyRequests
     }
 
     func exit(_ error: ClientError) -> ExitError { ExitError(error.exit.status, "\(name): \(error)") }

@@ -32,7 +32,7 @@ final class PatientClient {
                 hasAnswered = true
                 return answer
             } catch {
-                guard hasAnswered, Self.mayPass(error) else { throw error }
+                guard hasAnswered, RetryRule.continuesJob(after: error) else { throw error }
                 try pause(after: error, since: began)
             }
         }
@@ -59,12 +59,6 @@ final class PatientClient {
         var options = GetOptions()
         options.countOnly = true
         return try ask { client throws(ClientError) in try client.get(.key(key), options) }.header
-    }
-
-    static func mayPass(_ error: ClientError) -> Bool {
-        if error.isUnavailable || error.isTimeout || error.known == .requestTooManyRequests { return true }
-        // A Go member that stops or hands over its leadership answers with errors that are not in etcd's list.
-        return error.known == nil && [GRPCCode.cancelled, GRPCCode.unknown, GRPCCode.internal].contains(error.code)
     }
 
     /// The error that ends the tool, with what to do about it.

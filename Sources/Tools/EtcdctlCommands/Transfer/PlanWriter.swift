@@ -108,7 +108,7 @@ final class PlanWriter {
             if left.map(\.lease) == batch.map(\.lease) { try cluster.pause(after: error, since: began) }
             return left
         } else {
-            guard PatientClient.mayPass(error) else { throw error }
+            guard RetryRule.continuesJob(after: error) else { throw error }
             let isLinkTooSlow: Bool = error.isTimeout && cluster.client.channel.allowance > .zero
             if isLinkTooSlow { bytesMax = max(bytesMax / 8, min(bytesMax, 16 << 10)) }
             if error.mayHaveRun { revisionBefore = revisionBefore ?? plan.revision }

@@ -32,7 +32,10 @@ extension ClientLoop: GRPCService {
     private func serve(_ stream: StreamHandle, _ handler: MethodHandler, _ message: RawSpan, _ metadata: borrowing CallMetadata) {
         guard case .coordination(let method) = handler else {
             do throws(GRPCStatus) {
-                let answer = handler == .health(.healthList) ? HealthService.list(shared.service) : try HealthService.check(message, shared.service)
+                let isServing: Bool = shared.servesClients
+                let answer: Bytes =
+                    handler == .health(.healthList)
+                    ? HealthService.list(isServing: isServing) : try HealthService.check(message, isServing: isServing)
                 return server.respond(stream, message: answer)
             } catch { return server.fail(stream, code: error.code, message: error.message) }
         }
@@ -97,7 +100,7 @@ extension ClientLoop: GRPCService {
             do throws(GRPCStatus) {
                 let name: String = try HealthService.name(in: message)
                 calls.streams[stream] = .healthWatch(isAboutServer: name.isEmpty)
-                server.send(stream, message: HealthService.answer(about: name, service) ?? HealthService.unknown)
+                server.send(stream, message: HealthService.answer(about: name, isServing: isReportedServing) ?? HealthService.unknown)
             } catch {
                 calls.finish(stream, code: error.code, error.message)
             }

@@ -46,7 +46,9 @@ final class ClientLoop: TurnHandler, HTTPServerDelegate {
 
     var slowLog: SlowLog
     /// The status that the open streams have been told.
-    private(set) var service: ServiceStatus = .starting
+    private var service: ServiceStatus = .starting
+    /// What the watchers of the gRPC health service have been told.
+    private(set) var isReportedServing: Bool = false
     private var turnedAway: TurnedAwayLog
     private let onDrained: @Sendable () -> Void
     private var delivered: [ResponseBatch] = []
@@ -103,6 +105,7 @@ final class ClientLoop: TurnHandler, HTTPServerDelegate {
         assert(loop.isOwnedByThisThread)
         if shared.isLeaderless, !calls.leaderBound.isEmpty { endLeaderBound() }
         if shared.isLeftBehind { endWatches() }
+        if shared.servesClients != isReportedServing { reportHealthChange() }
         if shared.service != service { follow(shared.service) }
         if commands.hasItems { takeCommands() }
         if answers.hasItems { takeAnswers() }
@@ -159,11 +162,15 @@ final class ClientLoop: TurnHandler, HTTPServerDelegate {
         link.send()
     }
 
-    /// Watchers of the health are told. A fenced member ends all other streams.
+    private func reportHealthChange() {
+        isReportedServing.toggle()
+        let answer: Bytes = HealthService.answer(isServing: isReportedServing).encoded()
+        for case (let stream, .healthWatch(true)) in calls.streams { server.send(stream, message: answer) }
+    }
+
+    /// A fenced member ends all streams except those that watch its health.
     private func follow(_ status: ServiceStatus) {
-        if (exchange(&service, with: status) == .serving) != (status == .serving) {
-            for case (let stream, .healthWatch(true)) in calls.streams { server.send(stream, message: HealthService.answer(status).encoded()) }
-        }
+        service = status
         guard status.isFenced else { return }
         for stream in Set(calls.streams.keys).union(coordinated.streams) {
             if case .healthWatch = calls.streams[stream] { continue }

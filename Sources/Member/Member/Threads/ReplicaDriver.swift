@@ -257,8 +257,9 @@ struct ReplicaDriver: ~Copyable {
         {
             metrics.update(replica.counters, status)
         }
+        let hasServiceChanged: Bool = status.service != old.service || status.isMereLearner != old.isMereLearner
         // Who has streams that need a leader has to look.
-        if status.isLeaderless && !wasLeaderless || status.isLeftBehind && !old.isLeftBehind || status.service != old.service {
+        if status.isLeaderless && !wasLeaderless || status.isLeftBehind && !old.isLeftBehind || hasServiceChanged {
             for loop in loops { loop.waker.wake() }
         }
         if status.isReady, !isReady {

@@ -19,6 +19,7 @@ final class SharedStatus: Sendable {
     private let ledOrElecting = Atomic(false)
     private let leftBehind = Atomic(false)
     private let serving: Atomic<Bool> = Atomic(false)
+    private let servingClients: Atomic<Bool> = Atomic(false)
     private let learner = Atomic(false)
     private let leader = Atomic<UInt64>(0)
     private let leads = Atomic(false)
@@ -31,6 +32,8 @@ final class SharedStatus: Sendable {
     var isLeftBehind: Bool { leftBehind.load(ordering: .relaxed) }
     var service: ServiceStatus { serving.load(ordering: .relaxed) ? .serving : current.withLock { $0.service } }
     var isMereLearner: Bool { learner.load(ordering: .relaxed) }
+    /// Whether a load balancer should send requests to this member.
+    var servesClients: Bool { servingClients.load(ordering: .relaxed) }
     var isLeader: Bool { leads.load(ordering: .relaxed) }
     var leaderID: MemberID { MemberID(leader.load(ordering: .relaxed)) }
     var hasLeader: Bool { leader.load(ordering: .relaxed) != 0 }
@@ -46,6 +49,7 @@ final class SharedStatus: Sendable {
         leaderless.store(status.isLeaderless, ordering: .relaxed)
         leftBehind.store(status.isLeftBehind, ordering: .relaxed)
         serving.store(status.service == .serving, ordering: .relaxed)
+        servingClients.store(status.service == .serving && !status.isMereLearner, ordering: .relaxed)
         ledOrElecting.store(status.leader.rawValue != 0 || status.isElecting, ordering: .relaxed)
         learner.store(status.isMereLearner, ordering: .relaxed)
         leads.store(status.isLeader, ordering: .relaxed)

@@ -11,7 +11,7 @@ extension PeerTransport {
             guard allow("GET", stream, request) else { return }
             return respond(stream, 200, delegate.membersJSON, [clusterHeader, ("Content-Type", "application/json")])
         }
-        guard let route = PeerRoute.of(path: path) else { return refuse(stream, 404, "404 page not found") }
+        guard let route = PeerRoute.of(path: path) else { return refuseUnknownPage(stream, path) }
         let isLease = route.question == .peerLeaseKeepAlive || route.question == .peerLeaseTimeToLive
         guard allow(route.verb, stream, request, isLease ? "Method not allowed" : "Method Not Allowed") else { return }
         switch route.question {

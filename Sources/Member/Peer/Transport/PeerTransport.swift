@@ -103,7 +103,7 @@ package final class PeerTransport: TimerHandler {
         addPhase(.flush) { [unowned self] in flushWriters() }
         let (group, serverLimits) = (ServerGroup(), PeerTransport.serverLimits(limits))
         group.register(in: metrics, listener: "peers", serverLimits)
-        server = HTTPServer(loop: loop, limits: serverLimits, group: group, http: self, uploads: self, delegate: self)
+        server = HTTPServer(loop: loop, limits: serverLimits, group: group, grpc: self, http: self, uploads: self, delegate: self)
         beatTimer = loop.schedule(loop.now + beatInterval, self, tag: PeerTransport.beatTag)
         probeTimer = loop.schedule(loop.now + limits.probeInterval, self, tag: PeerTransport.probeTag)
     }

@@ -9,6 +9,7 @@ from etcdtest import paths
 from etcdtest.certificates import Authority, Security
 from etcdtest.ctl import environment
 from etcdtest.dns import Names
+from etcdtest.server import free_port
 from etcdtest.waiting import until
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="only root gives a program a DNS server of its own")
@@ -118,3 +119,9 @@ def test_etcdctl_finds_members_by_records(member, names):
     assert etcdctl("put", "k", "v").stdout == "OK\n"
     done = etcdctl("--insecure-discovery=false", "get", "k")
     assert done.returncode == 1 and f'ignoring discovered insecure endpoint "http://{host}:{member.client_port}"' in done.stderr, done.stderr
+    assert host in etcdctl("endpoint", "health").stdout
+    dead = f"127.0.0.1:{free_port()}"
+    for words in (["endpoint", "health"], ["endpoint", "status"], ["defrag"]):
+        done = etcdctl(f"--endpoints={dead}", "--command-timeout=200ms", *words)
+        assert done.returncode != 0 and dead in done.stderr, done
+    assert etcdctl(f"--endpoints={dead}", "endpoint", "health", "--cluster").returncode == 0

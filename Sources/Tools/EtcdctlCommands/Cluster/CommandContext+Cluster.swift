@@ -6,10 +6,13 @@ extension CommandContext {
     /// The given endpoints, or with `--cluster` the client URLs of all members.
     func endpointsOrCluster() throws(ExitError) -> [Endpoint] { try endpointsAndUnstarted().endpoints }
 
-    /// The same, and how many members cannot be asked because they have never started. Each of those is named on standard error.
+    /// For a command that addresses each endpoint separately, `--endpoints` takes precedence over DNS records, as in etcd's tool.
+    private var namedEndpoints: [Endpoint] { invocation.isGiven("endpoints") ? invocation.list("endpoints").map { Endpoint($0) } : endpoints }
+
+    /// `endpointsOrCluster`, and how many members cannot be asked because they have never started. Each of those is named on standard error.
     func endpointsAndUnstarted() throws(ExitError) -> (endpoints: [Endpoint], unstarted: Int) {
         let client = try client()
-        guard bool("cluster") else { return (endpoints, 0) }
+        guard bool("cluster") else { return (namedEndpoints, 0) }
         let members = try attempt({ "failed to fetch endpoints from etcd cluster member list: \($0)" }) { () throws(ClientError) in
             try client.memberList()
         }.members

@@ -1,16 +1,21 @@
 import EtcdBase
 
+/// The watchers of one stream that have lost their permission. Valid until the hub changes.
+package struct RevokedWatchers {
+    fileprivate let stream: UInt32
+    fileprivate var watchers: [(slot: UInt32, reason: String)] = []
+    /// The stream also has a watcher that is still permitted.
+    package fileprivate(set) var hasSurvivor: Bool = false
+
+    /// Why one of the watchers is no longer permitted. Nil if all are permitted.
+    package var reason: String? { watchers.last?.reason }
+}
+
 extension WatchHub {
-    /// Cancels the stream's watchers for which `refusal` has a reason. It gets the key and the range end in the form of a range request.
-    ///
-    /// Client libraries such as python-etcd3 ignore a cancellation without a `compact_revision`. So each cancellation has one besides its reason: the first
-    /// revision that the watcher has not received. Returns the reason for the last cancellation, or nil if no watcher was cancelled.
-    @discardableResult
-    package mutating func revoke(
-        _ id: WatchStreamID, store: borrowing Store, into outputs: inout WatchOutputs, refusal: (_ key: RawSpan, _ rangeEnd: RawSpan) -> String?
-    ) -> String? {
+    /// Finds the stream's watchers for which `refusal` has a reason. It gets the key and the range end in the form of a range request.
+    package func findRevoked(_ id: WatchStreamID, refusal: (_ key: RawSpan, _ rangeEnd: RawSpan) -> String?) -> RevokedWatchers? {
         guard let stream = slot(id) else { return nil }
-        var lastReason: String?
+        var revoked = RevokedWatchers(stream: stream)
         let noEnd = Bytes([0])
         var next = streams[Int(stream)].firstWatcher
         while next != Self.none {
@@ -23,14 +28,39 @@ extension WatchHub {
             } else {
                 reason = refusal(selectors.key(record.selector), selectors.end(record.selector))
             }
-            guard let reason else { continue }
-            remove(watcher)
-            let unreceived: Int64 = record.state == .live ? max(record.next, published + 1) : record.next
-            let head = WatchOutputs.Head(
-                watchID: record.id, revision: store.currentRevision, canceled: true, compactRevision: max(unreceived, 1), cancelReason: reason)
-            send(stream, head, into: &outputs)
-            lastReason = reason
+            if let reason { revoked.watchers.append((watcher, reason)) } else { revoked.hasSurvivor = true }
         }
-        return lastReason
+        return revoked
     }
+
+    /// Cancels the revoked watchers. The stream's other watchers continue.
+    ///
+    /// etcd's Go client and python-etcd3 report no error for a cancellation without a `compact_revision`. So each cancellation has one besides its
+    /// reason: the first revision that the watcher has not received.
+    package mutating func cancel(_ revoked: RevokedWatchers, store: borrowing Store, into outputs: inout WatchOutputs) {
+        for (watcher, reason) in revoked.watchers {
+            let record: Watcher = watchers[Int(watcher)]
+            remove(watcher)
+            let unreceived: Int64 = max(firstUnreceived(by: record), 1)
+            let head = WatchOutputs.Head(
+                watchID: record.id, revision: store.currentRevision, canceled: true, compactRevision: unreceived, cancelReason: reason)
+            send(revoked.stream, head, into: &outputs)
+        }
+    }
+
+    /// Removes all watchers of a stream that is about to end. Each gets a progress notification instead of a cancellation. Otherwise its client would
+    /// resume it after its last event, and that revision may have been compacted.
+    package mutating func dismissWatchers(of id: WatchStreamID, into outputs: inout WatchOutputs) {
+        guard let stream = slot(id) else { return }
+        while streams[Int(stream)].firstWatcher != Self.none {
+            let watcher: UInt32 = streams[Int(stream)].firstWatcher
+            let record: Watcher = watchers[Int(watcher)]
+            remove(watcher)
+            let reached: Int64 = firstUnreceived(by: record) - 1
+            let hasProgress: Bool = record.state != .compacted && reached > 0 && reached <= published
+            if hasProgress { send(stream, .init(watchID: record.id, revision: reached), into: &outputs) }
+        }
+    }
+
+    private func firstUnreceived(by watcher: Watcher) -> Int64 { watcher.state == .live ? max(watcher.next, published + 1) : watcher.next }
 }

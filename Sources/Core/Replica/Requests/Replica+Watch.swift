@@ -149,24 +149,31 @@ extension Replica {
 
     /// Cancels the watches that could not be created any more. etcd checks permissions only when it creates a watch.
     ///
-    /// etcd's Go client closes a cancelled watch without an error. But if the stream ends as unavailable, it logs in again and creates its watches again, and
-    /// it reports an error for each watch that is refused then. So the stream of such a client is ended instead.
+    /// If a stream ends as unavailable, etcd's Go client logs in again, resumes its watches, and reports the exact reason for each that is refused. So the
+    /// stream of such a client is ended if none of its watches is left, or if the client could not log in before. Otherwise the stream stays open: the
+    /// client may be unable to resume the permitted watches, for example because its token has expired.
     @inline(never)
     private mutating func revokeWatches(into effects: inout Effects) {
         let auth = state.auth
+        let isNewlyEnabled: Bool = !watches.logins.wasAuthEnabled
         for stream in watches.logins.takeStreamsToCheck(auth) {
             let access: AuthStore.KeyAccess
             do throws(CallError) { access = state.auth.access(try watches.logins.user(of: stream, auth)) } catch { access = .none(.invalidAuthToken) }
             if case .unlimited = access { continue }
             guard watches.logins.takeCheck(of: stream, access, auth) else { continue }
             let keptBefore = watches.hub.keptBytes(stream)
-            let reason: String? = watches.hub.revoke(stream, store: state.store, into: &watches.outputs) { key, rangeEnd in
+            let revoked: RevokedWatchers? = watches.hub.findRevoked(stream) { key, rangeEnd in
                 do throws(AuthError) { try auth.checkRead(access, key, rangeEnd) } catch { return CallError(error).cancelReason }
                 return nil
             }
-            if reason != nil { watches.logins.noteRevocation(on: stream) }
-            // This precedes the cancellations, which therefore do not reach the client.
-            if let reason, watches.logins.resumes(stream) { effects.responses[Int(stream.loop)].fail(stream.rawValue, .watchesRevoked(reason)) }
+            guard let revoked, let reason = revoked.reason else { continue }
+            watches.logins.noteRevocation(on: stream)
+            if watches.logins.resumes(stream), isNewlyEnabled || !revoked.hasSurvivor {
+                watches.hub.dismissWatchers(of: stream, into: &watches.outputs)
+                watches.refusedStreams.append((stream, reason))
+            } else {
+                watches.hub.cancel(revoked, store: state.store, into: &watches.outputs)
+            }
             let difference = watches.hub.keptBytes(stream) - keptBefore
             if difference != 0 { effects.responses[Int(stream.loop)].note(KeptBytes(ticket: stream.rawValue, difference: difference)) }
         }
@@ -193,8 +200,7 @@ extension Replica {
             effects.reads.append(ReadWork(task: .history(slice)))
         }
         watches.hub.tick(now, into: &watches.outputs)
-        guard !watches.outputs.isEmpty else { return }
-        sendWatchResponses(into: &effects)
+        if !watches.outputs.isEmpty { sendWatchResponses(into: &effects) }
         while let (stream, reason) = watches.refusedStreams.popLast() {
             effects.responses[Int(stream.loop)].fail(stream.rawValue, .watchesRevoked(reason))
         }

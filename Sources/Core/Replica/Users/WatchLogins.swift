@@ -80,6 +80,9 @@ struct WatchLogins {
     @inline(__always)
     func isBehind(isEnabled: Bool, revision: UInt64) -> Bool { checked.revision != revision || checked.isEnabled != isEnabled }
 
+    /// Whether authentication was enabled at the last `takeStreamsToCheck`.
+    var wasAuthEnabled: Bool { checked.isEnabled }
+
     /// The stream gets another watch.
     mutating func uncheck(_ stream: WatchStreamID) { logins[stream]??.checkedKeys = nil }
 

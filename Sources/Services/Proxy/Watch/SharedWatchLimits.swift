@@ -36,6 +36,8 @@ struct SharedWatchLimits: Sendable {
     var questionCopiesMax: Int = 3
     /// A member that has not answered a progress request for so long will not: one of its watches lacked events.
     var progressPatience = Interval.seconds(5)
+    /// How long to wait for the further cancellations that one change of users may cause.
+    var revocationPatience: Interval = .milliseconds(200)
     /// How often a stream may leave a slow member. If all members share one link, a move gains nothing and repeats the queued events.
     var moveInterval: Interval = .seconds(60)
     /// How often the feeds learn how far they are. After the loss of a member they go on there, and must not need what was compacted meanwhile.

@@ -123,7 +123,7 @@ extension SharedWatches {
                 })
             // As at a member: python-etcd3 ignores a refusal, and would wait silently on a stream without watches.
             let isRefusedAgain: Bool = client.hasRevocation && client.watchers.values.allSatisfy { $0.state == .ended }
-            if isRefusedAgain { end(client, Etcdserverpb.WatchResponse.endOfStream(revokedFor: refusal)) }
+            if isRefusedAgain { dismiss(client, Etcdserverpb.WatchResponse.endOfStream(revokedFor: refusal)) }
             return
         }
         orders.respond(client.id, .with(watcher.id, header) { $0.created = true })

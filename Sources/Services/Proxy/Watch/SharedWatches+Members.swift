@@ -167,16 +167,16 @@ extension SharedWatches {
 
     /// A member refuses a watch for which the callers had the permission a moment or a connection ago.
     private mutating func refused(_ feed: WatchFeed, _ response: MemberResponse) {
-        let link = feed.group.link
-        let isForToken = [GRPCError.invalidAuthToken, .authOldRevision, .userEmpty].contains { response.cancelReason.hasSuffix($0.text) }
+        guard Self.needsNewLogin(response.cancelReason) else { return endWatchers(of: feed, response) }
         // The clients open other streams, with new tokens, and go on where they were.
-        if isForToken { return endClients(of: link, response.cancelReason) { _ in true } }
-        endWatchers(of: feed, response)
+        for client in feed.group.link.clients.values.ordered(by: { $0.id < $1.id }) { dismiss(client, response.cancelReason) }
     }
 
     /// The member has ended a watch, most often because the next revision was compacted. Passes that on to those who need the events that it does not deliver. The others get another feed.
     private mutating func endWatchers(of feed: WatchFeed, _ response: MemberResponse) {
         let watchers = feed.live
+        // When a member revokes a watch, this field is the first revision that it has not sent.
+        if !response.cancelReason.isEmpty, response.compactRevision > 0 { feed.note(progress: response.compactRevision - 1) }
         let next = saturatingSum(feed.position, 1)
         // Only a cluster that was restored rejects a start beyond what it has compacted.
         let endsAll = response.compactRevision == 0 || !response.cancelReason.isEmpty || next > response.compactRevision
@@ -189,19 +189,16 @@ extension SharedWatches {
         }
     }
 
-    /// Passes a member's cancellation on. A watch that has lost its permission is ended as a member would end it (`Replica.revokeWatches`).
+    /// Passes a member's cancellation on.
     mutating func end(_ watcher: SharedWatcher, as response: MemberResponse) {
         detach(watcher)
         guard !watcher.client.isClosed else { return }
-        let isRevoked: Bool = !response.cancelReason.isEmpty
-        if isRevoked { watcher.client.hasRevocation = true }
-        if isRevoked, watcher.client.resumes { return end(watcher.client, Etcdserverpb.WatchResponse.endOfStream(revokedFor: response.cancelReason)) }
+        guard response.cancelReason.isEmpty else { return revoke(watcher, reason: response.cancelReason) }
         orders.respond(
             watcher.client.id,
             .with(watcher.id, response.header) {
                 $0.canceled = true
-                $0.compactRevision = isRevoked ? watcher.next : response.compactRevision
-                $0.cancelReason = response.cancelReason
+                $0.compactRevision = response.compactRevision
             })
     }
 

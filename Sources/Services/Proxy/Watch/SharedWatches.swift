@@ -152,6 +152,7 @@ struct SharedWatches: ~Copyable {
 
     private mutating func cancel(_ id: Int64, _ client: WatchingClient) {
         guard let watcher = client.watchers.removeValue(forKey: id) else { return }
+        client.revoked[id] = nil
         // Its creation is confirmed first.
         guard watcher.state != .requested else { return watcher.isCancelled = true }
         detach(watcher)
@@ -192,6 +193,8 @@ struct SharedWatches: ~Copyable {
     }
 
     private mutating func tend(_ link: WatchLink, _ now: Instant) {
+        settleRevocations(link, now)
+        guard links[link.id] != nil else { return }
         if link.feeds.isEmpty, link.question == nil, link.unasked.isEmpty { link.noteMember() }
         if link.isLost(for: limits.leaderPatience, now: now) {
             endClients(of: link, GRPCError.noLeader.text) { $0.needsLeader }
@@ -202,7 +205,7 @@ struct SharedWatches: ~Copyable {
         let isCheckDue: Bool = link.revisionCheckAt.map { $0 <= now } ?? false
         if link.question == nil, !link.unasked.isEmpty || isCheckDue, link.retryAt <= now { ask(link, now) }
         askForProgress(link, now)
-        if link.lostSince != nil || link.awaitsProgress || link.revisionCheckAt != nil { stir(link) }
+        if link.lostSince != nil || link.awaitsProgress || link.revisionCheckAt != nil || !link.revokedClients.isEmpty { stir(link) }
     }
 
     mutating func endClients(of link: WatchLink, _ message: String, where isMeant: (WatchingClient) -> Bool) {

@@ -11,6 +11,8 @@ final class WatchLink {
     let metadata: GRPCMetadata
     let identity: String
     var clients: [UInt64: WatchingClient] = [:]
+    /// The clients for which cancellations are held back.
+    var revokedClients: [UInt64] = []
     var groups: [WatchKey: WatchGroup] = [:]
     /// That with the greatest revision of all headers that members have sent. The cluster is at least there.
     private(set) var header = Etcdserverpb.ResponseHeader()

@@ -12,6 +12,9 @@ final class WatchingClient {
     var resumes: Bool = false
     /// A change of users has cancelled one of its watches.
     var hasRevocation: Bool = false
+    /// The reasons of the cancellations that are held back, by watch ID, and when the last one was noticed.
+    var revoked: [Int64: String] = [:]
+    var revokedAt: Instant?
     var isClosed = false
     /// A member has accepted its token since it opened the stream.
     var hasProvedLogin = false
@@ -54,7 +57,7 @@ final class WatchingClient {
 
     /// All its watchers have got everything up to `revision`, as the answer to progress request `number` says.
     func isInStep(with revision: Int64, by number: Int) -> Bool {
-        guard requested.isEmpty, lagging.isEmpty, !isBlocked else { return false }
+        guard requested.isEmpty, lagging.isEmpty, revoked.isEmpty, !isBlocked else { return false }
         return watchers.values.allSatisfy { watcher in
             guard watcher.state == .live, let feed = watcher.feed else { return watcher.state == .ended }
             return feed.isCovered(by: number, revision) && feed.last <= revision && watcher.next <= saturatingSum(revision, 1)

@@ -19,7 +19,10 @@ final class WatchBacklog: @unchecked Sendable {
             self.backlog = backlog
         }
 
-        func received(_ response: Etcdserverpb.WatchResponse) { backlog.hold(response) { [self] in printer.received(response) } }
+        func received(_ response: Etcdserverpb.WatchResponse) {
+            let isFinal: Bool = response.canceled && backlog.noteCancellation(reason: response.cancelReason)
+            backlog.hold(response) { [self] in printer.received(response, isFinal: isFinal) }
+        }
 
         func failed(_ error: ClientError) { backlog.submit { [self] in printer.failed(error) } }
     }
@@ -29,6 +32,7 @@ final class WatchBacklog: @unchecked Sendable {
     private let worker: ClientWorker = .init(name: "watch-output", queueMax: .max)
     private let heldBytes: Atomic<Int> = Atomic(0)
     private let ends: Mailbox<ExitError>
+    private var openWatches: Int = 0
 
     private static let bytesMax: Int = 64 << 20
     /// What a response or an event takes in memory, besides keys and values.
@@ -43,7 +47,14 @@ final class WatchBacklog: @unchecked Sendable {
 
     func watch(_ target: WatchTarget) {
         let printer = WatchPrinter(output, target.program) { [ends] in ends.post($0) }
+        openWatches += 1
         _ = client.watchStream.watch(target.options.request(target.range), Receiver(printer, self))
+    }
+
+    /// Returns whether the command exits. A watch that lacks its permission does not end the other watches of `watch -i`.
+    private func noteCancellation(reason: String) -> Bool {
+        openWatches -= 1
+        return openWatches == 0 || !reason.hasSuffix(GRPCError.permissionDenied.text)
     }
 
     /// Ends `run` as soon as all that has arrived is printed.

@@ -5,7 +5,7 @@ import EtcdWire
 import Glibc
 
 /// Prints the responses of a watch, and runs a program for each event.
-final class WatchPrinter: WatchReceiver {
+final class WatchPrinter {
     private let output: Output
     private let program: [String]
     private let end: (ExitError) -> Void
@@ -19,7 +19,8 @@ final class WatchPrinter: WatchReceiver {
         self.end = end
     }
 
-    func received(_ response: Etcdserverpb.WatchResponse) {
+    /// `isFinal`: the response is a cancellation that ends the command.
+    func received(_ response: Etcdserverpb.WatchResponse, isFinal: Bool) {
         guard !hasFailed else { return }
         do throws(ExitError) {
             if response.canceled {
@@ -33,7 +34,7 @@ final class WatchPrinter: WatchReceiver {
             hasFailed = true
             return end(error)
         }
-        if response.canceled { end(ExitError(ExitError.Status.interrupted, "watch is canceled by the server")) }
+        if isFinal { end(ExitError(ExitError.Status.interrupted, "watch is canceled by the server")) }
     }
 
     func failed(_ error: ClientError) {

@@ -69,15 +69,17 @@ def test_a_quiet_watch_prints_a_change_although_the_cluster_has_passed_its_revis
         until(lambda: "second" in output.read_text(), output.read_text)
 
 
-def test_a_mirror_copies_all_keys_again_and_deletes_none(clusters, member, tmp_path):
+def test_a_mirror_exits_and_leaves_the_destination_unchanged(clusters, member, tmp_path):
     output = tmp_path / "output"
     (target,) = clusters("ours").members
     member.put(b"/quiet/lost", b"only copy")
-    with running([member], output, "make-mirror", "--prefix=/quiet/", target.address):
+    with running([member], output, "make-mirror", "--prefix=/quiet/", target.address) as mirror:
         until(lambda: target.get(b"/quiet/lost"), output.read_text)
         put_image_back(member)
         member.put(b"/quiet/key", b"second")
-        until(lambda: target.get(b"/quiet/key") == b"second" and '"/quiet/lost"' in output.read_text(), output.read_text)
+        until(lambda: mirror.poll() is not None, output.read_text)
+    assert mirror.returncode == 1 and "the source was restored" in output.read_text()
+    assert target.get(b"/quiet/key") == b"first"
     assert target.get(b"/quiet/lost") == b"only copy"
 
 

@@ -10,7 +10,8 @@ enum MakeMirrorCommand {
             text: """
                 Copies all keys, and then every change in order, including deletions, until it is interrupted. Leases are not copied. If
                 either cluster is unreachable, the mirror waits for it. If the source has compacted changes that the mirror missed, all
-                keys are copied again.
+                keys are copied again. If the source is restored to an earlier state, the mirror exits with an error, because the
+                destination may have the only copy of the newer data. With --prune it discards that data and continues.
 
                 At startup, the mirror lists keys that exist only at the destination: they may have been deleted while no mirror was
                 running. Every 30 seconds it prints how many changes it has written.
@@ -26,9 +27,11 @@ enum MakeMirrorCommand {
                 prefix: context.text("prefix"), destination: context.text("dest-prefix"), isAtRoot: context.bool("no-dest-prefix"))
             let operationsMax = context.int("max-txn-ops")
             guard operationsMax > 0 else { throw .arguments("--max-txn-ops must be 1 or more") }
+            let prunes: Bool = context.bool("prune")
+            if prunes, context.int("rev") > 1 { throw .arguments("--prune needs a copy of all keys, so it cannot be used with --rev") }
             let source = try context.lastingClient()
             let destination = try destination(context)
-            let mirror = Mirror(from: source, to: destination, names, operationsMax: Int(operationsMax))
+            let mirror = Mirror(from: source, to: destination, names, operationsMax: Int(operationsMax), prunes: prunes)
             try mirror.run(from: context.int("rev"))
         }
     }
@@ -39,6 +42,7 @@ enum MakeMirrorCommand {
         CommandFlag("max-txn-ops", nil, .uint, "128", "maximum changes per transaction; the destination's own limit is 128 by default"),
         .string("dest-prefix", "prefix that replaces --prefix in the copied keys"),
         .bool("no-dest-prefix", "remove --prefix from the copied keys"),
+        .bool("prune", "delete all keys under the destination's prefix that the source lacks, at startup and after a restore or compaction"),
         .string("dest-cert", "file with this client's certificate for the destination"),
         .string("dest-key", "file with the private key of --dest-cert"),
         .string("dest-cacert", "CA file for verifying the destination's certificates"),

@@ -12,11 +12,16 @@ import Exports
 /// the changes after it, all keys are copied again, and those that this mirror wrote and the source no longer has are deleted. Other
 /// keys of the destination are never touched. So a mirror that began at a revision ends if it cannot tell them from those whose deletion it missed.
 /// It keeps no state between runs, so at its start it can only name the keys that an earlier run may have left.
+///
+/// After a restore of the source, the destination may have the only copy of the newer data, so the mirror exits. With `prunes` it copies all keys again
+/// instead, and every full copy deletes all keys under the destination's prefix that the source lacks.
 final class Mirror {
     private let source: MirrorEnd
     private let destination: MirrorEnd
     private let names: MirrorNames
     private let operationsMax: Int
+    private let prunes: Bool
+    private var history: SourceHistory = .init()
     private var revision: Int64 = 0
     /// Whether the source is known to have reached `revision`.
     private var hasSeenRevision: Bool = false
@@ -27,19 +32,21 @@ final class Mirror {
     private static let pageKeys: Int64 = 1000
     private static let examplesMax = 10
 
-    init(from source: EtcdClient, to destination: EtcdClient, _ names: MirrorNames, operationsMax: Int) {
+    init(from source: EtcdClient, to destination: EtcdClient, _ names: MirrorNames, operationsMax: Int, prunes: Bool) {
         self.source = MirrorEnd("source", source, progress)
         self.destination = MirrorEnd("destination", destination, progress)
         self.names = names
         self.operationsMax = operationsMax
+        self.prunes = prunes
     }
 
     /// Copies until something fails that waiting does not mend. `first`: the revision whose changes are the first to be copied; up to 1: all
     /// keys, and then the changes.
     func run(from first: Int64) throws(ExitError) -> Never {
         revision = max(0, first - 1)
+        try checkForRestore()
         if revision == 0 { try copyAll() }
-        reportLeftovers(hasCopied: first <= 1, cause: "Their deletion may have been missed while no mirror ran")
+        reportLeftovers(hasCopied: first <= 1)
         while true {
             let error = try follow()
             guard error.isCompacted else {
@@ -48,11 +55,11 @@ final class Mirror {
             }
             // Without a copy of its own there is nothing that this mirror could complete.
             guard first <= 1 || !written.isEmpty else { throw source.exit(error) }
-            if error.watchCanceled?.isRewind == true {
-                try copyAfterRewind()
-                continue
-            }
-            MirrorEnd.say("the source has compacted the changes after revision \(revision): all keys are copied again")
+            // A restored member reports its own revision as compacted. A real compaction would be beyond the mirror's revision.
+            let hasGoneBack: Bool = error.watchCanceled.map { $0.isRewind || $0.compactRevision <= revision } ?? false
+            let isRestored: Bool = try checkForRestore(isKnown: hasGoneBack)
+            let cause: String = isRestored ? "was restored" : "has compacted the changes after revision \(revision)"
+            MirrorEnd.say("the source \(cause): all keys are copied again")
             try copyAll()
             if first > 1 { try refuseUnknownKeys(first) }
         }
@@ -62,18 +69,31 @@ final class Mirror {
 
     private func copyAll() throws(ExitError) {
         var present: Set<Int> = []
-        while try !copyPages(&present) { present = [] }
+        while try !copyPages(&present) {
+            present = []
+            try checkForRestore()
+        }
         let gone = written.subtracting(present)
         written = present
-        if !gone.isEmpty { try delete(gone) }
+        if prunes { return try delete { !present.contains($0) } }
+        guard !gone.isEmpty else { return }
+        try checkForRestore()
+        try delete(where: gone.contains)
     }
 
-    /// The source may have lost its data, and then the destination has the only copy. So no key is deleted.
-    private func copyAfterRewind() throws(ExitError) {
-        MirrorEnd.say("the source's revision has gone back, as after a restore: all keys are copied again, and none is deleted")
-        written = []
-        try copyAll()
-        reportLeftovers(hasCopied: true, cause: "The source may have lost them when its revision went back")
+    /// Returns whether the source was restored. In that case it throws, unless the mirror may discard the destination's newer data.
+    @discardableResult
+    private func checkForRestore(isKnown: Bool = false) throws(ExitError) -> Bool {
+        let isRestored: Bool
+        do throws(ClientError) {
+            isRestored = try history.checkForRestore(of: source, reading: .prefix(names.prefix)) || isKnown
+        } catch { throw source.exit(error) }
+        guard isRestored, !prunes else { return isRestored }
+        throw ExitError(
+            ExitError.Status.error,
+            "the source was restored to an earlier state, or has failed over, after the mirror had reached revision \(revision). The destination "
+                + "may have the only copy of the newer keys and values, so nothing was deleted. Save what you need from the destination. Then start "
+                + "make-mirror with --prune, which overwrites the values and deletes the keys that the source does not have")
     }
 
     /// False if the revision was compacted on the way.
@@ -101,10 +121,10 @@ final class Mirror {
     }
 
     /// Deletes keys of the destination by the hashes of their names.
-    private func delete(_ gone: Set<Int>) throws(ExitError) {
+    private func delete(where isGone: (Int) -> Bool) throws(ExitError) {
         try readDestination { keys throws(ExitError) in
             var batch = MirrorBatch(operationsMax: operationsMax)
-            for key in keys where gone.contains(key.hashValue) { try add([MirrorBatch.Change(key: key, value: nil)], to: &batch) }
+            for key in keys where isGone(key.hashValue) { try add([MirrorBatch.Change(key: key, value: nil)], to: &batch) }
             try write(&batch)
         }
     }
@@ -122,7 +142,7 @@ final class Mirror {
 
     /// Names the destination's keys that the source lacks, and whose deletion is not among the changes to come. A failure does not stop the
     /// mirror, whose user may be allowed only to write there.
-    private func reportLeftovers(hasCopied: Bool, cause: String) {
+    private func reportLeftovers(hasCopied: Bool) {
         var (known, count, examples) = (written, 0, [String]())
         do throws(ExitError) {
             // The destination may be ahead of the revision. That revision may be compacted, or not yet reached.
@@ -143,7 +163,7 @@ final class Mirror {
         let list = examples.joined(separator: ", ") + (count > examples.count ? ", …" : "")
         MirrorEnd.say(
             "the destination has \(KeyText.count(count)) that the source does not have: "
-                + "\(list). \(cause). They are kept; delete those that are copies")
+                + "\(list). Their deletion may have been missed while no mirror ran. They are kept; delete those that are copies")
     }
 
     /// Hands over the destination's keys that have the prefix, page by page.

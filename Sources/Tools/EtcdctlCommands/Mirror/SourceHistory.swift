@@ -1,0 +1,44 @@
+import EtcdBase
+import EtcdClientCore
+import EtcdWire
+
+/// Detects that a mirror's source was restored, even if the restore has raised the revision and therefore looks like a compaction.
+///
+/// Each revision needs its own log entry, so the log index minus the revision never decreases within one history. A restore begins a new log, and a
+/// revision bump or a forced failover adds revisions without entries. This also holds for upstream etcd.
+struct SourceHistory {
+    /// The revision at the last check.
+    private var revision: Int64 = 0
+    /// A lower bound of the log index minus the revision, for all states after `revision`.
+    private var idleEntries: Int64 = .min
+
+    /// Whether the source has been restored since the last call. `range` contains keys that the mirror may read.
+    mutating func checkForRestore(of source: MirrorEnd, reading range: KeyRange) throws(ClientError) -> Bool {
+        // The index is read before the revision, which makes their difference a lower bound.
+        let status: Etcdserverpb.StatusResponse? = try Self.status(of: source)
+        var options = GetOptions()
+        options.countOnly = true
+        let current: Int64 = try source.ask { client throws(ClientError) in try client.get(range, options) }.header.revision
+        let isRestored: Bool = current < revision || status.map(hasTooFewEntries) == true
+        revision = current
+        idleEntries = status.map { saturatingDifference(Int64(clamping: $0.raftAppliedIndex), current) } ?? .min
+        return isRestored
+    }
+
+    private func hasTooFewEntries(_ status: Etcdserverpb.StatusResponse) -> Bool {
+        guard let reached = status.header?.revision, reached > revision else { return false }
+        return saturatingDifference(Int64(clamping: max(status.raftIndex, status.raftAppliedIndex)), reached) < idleEntries
+    }
+
+    /// Nil if the source rejects the request. Some upstream releases allow it only for root.
+    private static func status(of source: MirrorEnd) throws(ClientError) -> Etcdserverpb.StatusResponse? {
+        try source.ask { client throws(ClientError) -> Etcdserverpb.StatusResponse? in
+            do throws(ClientError) {
+                return try client.call(.status, Etcdserverpb.StatusRequest(), returning: Etcdserverpb.StatusResponse.self)
+            } catch {
+                if error.isUnavailable || error.isTimeout { throw error }
+                return nil
+            }
+        }
+    }
+}

@@ -1,0 +1,50 @@
+"""After its source is restored, `etcdctl make-mirror` discards the destination's newer data only with --prune."""
+
+import contextlib
+import shutil
+
+import pytest
+
+from etcdtest import paths
+from etcdtest.rpc import Client
+from etcdtest.server import Server
+from etcdtest.utl import restore, save
+from etcdtest.waiting import PATIENCE, until
+from test_lasting_commands import running
+
+PROGRAMS = {"ours": (paths.OURS, paths.OUR_UTL), "upstream": (paths.REFERENCE, paths.ETCDUTL)}
+BUMP = ("--bump-revision=1000", "--mark-compacted")
+
+
+def put(server, key, value):
+    with contextlib.closing(Client(server.address)) as client:
+        client.call("Put", key=key, value=value)
+
+
+@pytest.mark.parametrize("kind, flags, prunes", [
+    ("ours", (), False), ("ours", BUMP, False), ("upstream", (), False), ("upstream", BUMP, False), ("ours", (), True), ("ours", BUMP, True)])
+def test_newer_keys_are_deleted_only_with_prune(clusters, tmp_path, kind, flags, prunes):
+    etcd, etcdutl = PROGRAMS[kind]
+    destination, output = clusters("ours").any(), tmp_path / "output"
+    destination.put(b"outside", b"kept")
+    words = ["make-mirror", "--prefix=m/", destination.address]
+    with Server(etcd).start() as source, contextlib.ExitStack() as stack:
+        put(source, b"m/changed", b"old")
+        snapshot = save(source, tmp_path / "snapshot")
+        mirror = stack.enter_context(running([source], output, *words, f"--prune={prunes}"))
+        until(lambda: destination.get(b"m/changed"), output.read_text)
+        put(source, b"m/changed", b"new")
+        put(source, b"m/added", b"new")
+        until(lambda: destination.get(b"m/added"), output.read_text)
+        source.kill()
+        shutil.rmtree(source.data)
+        restore(etcdutl, snapshot, source, *flags)
+        source.start()
+        if not prunes:
+            assert mirror.wait(PATIENCE) == 1 and "--prune" in output.read_text(), output.read_text()
+            assert destination.get(b"m/changed") == destination.get(b"m/added") == b"new"
+            stack.enter_context(running([source], output, *words, "--prune"))
+        until(lambda: destination.get(b"m/added") is None, output.read_text)
+        assert (destination.get(b"m/changed"), destination.get(b"outside")) == (b"old", b"kept")
+        put(source, b"m/later", b"value")
+        until(lambda: destination.get(b"m/later"), output.read_text)

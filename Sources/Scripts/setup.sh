@@ -95,8 +95,14 @@ packages() { install_missing $build_packages; }
 # shellcheck disable=SC2086
 tools() { install_missing $tool_packages; }
 
-# shellcheck disable=SC2086
-programs() { install_missing $tool_packages $test_packages; }
+programs() {
+    # shellcheck disable=SC2086
+    install_missing $tool_packages $test_packages
+    has haproxy && return
+    install_missing haproxy
+    # The package starts a service, but the tests run their own load balancers.
+    if [ -d /run/systemd/system ]; then as_root systemctl --quiet disable --now haproxy; fi
+}
 
 tests() {
     programs

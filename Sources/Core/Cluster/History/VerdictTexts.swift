@@ -62,7 +62,9 @@ package struct VerdictTexts {
         if let split = splitBrain(evidence) {
             return ["split brain: \(split). Both sides accept writes. Run etcdctl doctor, and see docs/recover/histories.md, \"Split brain\""]
         }
-        var lines: [String] = evidence.rejections.map(doubt)
+        // A member that has applied its own removal agrees with the peers that reject it, and is about to exit.
+        let isRemoved: Bool = own.removed?.contains(own.id) == true
+        var lines: [String] = isRemoved ? [] : evidence.rejections.map(doubt)
         let strangers: [MemberID: Origin] = evidence.otherOrigins
         if !strangers.isEmpty { lines.append("\(difference(strangers)). They are refused. \(Self.restoreAlike)") }
         return lines

@@ -29,6 +29,8 @@ final class TunnelMembers: TimerHandler {
     private var hasWarned: Bool = false
 
     private static let attemptTime: Interval = .seconds(2)
+    /// The pause has grown to this after two searches in vain.
+    private static let pauseBeforeTLS: Interval = .seconds(4)
     /// Members log each connection that they refuse.
     private static let pauseMax: Interval = .seconds(60)
 
@@ -66,16 +68,31 @@ final class TunnelMembers: TimerHandler {
 
     private func search() {
         endAttempts()
-        attempts = (source.client.security.isDefault ? [true] : [false, true]).map { isTLS in
-            var source: MemberSource = source
-            source.client.endpoints = endpoints(isTLS: isTLS)
-            let channel: Channel = Channel(loop, source.configuration(source.client.endpoints, dialer))
-            channel.onReady = { [unowned self, unowned channel, source] _ in adopt(channel, source, isTLS: isTLS) }
-            return channel
-        }
-        for channel in attempts { _ = channel.nextMember() }
+        attempt(isTLS: source.client.security.isDefault)
+        // A server with TLS may also stay silent when it gets plain bytes.
+        if pause >= Self.pauseBeforeTLS { addTLSAttempt() }
         searchedAt = Clock.now
         timer = loop.schedule(searchedAt + Self.attemptTime, self)
+    }
+
+    private func attempt(isTLS: Bool) {
+        var source: MemberSource = source
+        source.client.endpoints = endpoints(isTLS: isTLS)
+        let channel: Channel = Channel(loop, source.configuration(source.client.endpoints, dialer))
+        channel.onReady = { [unowned self, unowned channel, source] _ in adopt(channel, source, isTLS: isTLS) }
+        channel.onConnection = { [unowned self] _, event in
+            let wasClosedByMember: Bool = event.contains("has ended") && !event.hasSuffix("i/o timeout")
+            if wasClosedByMember { addTLSAttempt() }
+        }
+        attempts.append(channel)
+        _ = channel.nextMember()
+    }
+
+    /// A member without TLS logs a warning for each handshake, so TLS is tried only after a plain connection has failed.
+    private func addTLSAttempt() {
+        guard attempts.count == 1, !source.client.security.isDefault else { return }
+        searchedAt = Clock.now
+        attempt(isTLS: true)
     }
 
     private func endAttempts() {
@@ -100,6 +117,7 @@ final class TunnelMembers: TimerHandler {
     }
 
     private func adopt(_ channel: Channel, _ source: MemberSource, isTLS: Bool) {
+        channel.onConnection = nil
         attempts.removeAll { $0 === channel }
         endAttempts()
         if hasWarned { logger.info("the members answer the gateway's status checks", ["tls": .bool(isTLS)]) }

@@ -58,6 +58,7 @@ struct AdditionWait {
     private func wait(_ client: PooledHTTPClient, _ loop: EventLoop) -> EtcdConfiguration {
         let patientUntil: Instant = Clock.now + Self.silenceMax
         var wasUnlisted: Bool = false
+        var hasNamedProxy: Bool = false
         let initialID: MemberID? = flags.initialClusterState == .new ? try? InitialCluster(flags).me.id : nil
         if !flags.hasLog, initialID == nil { logger.info(Self.waitingText) }
         while true {
@@ -71,6 +72,10 @@ struct AdditionWait {
                 wasUnlisted = true
             case .noAnswer:
                 if initialID != nil, !wasUnlisted { return flags }
+                if !hasNamedProxy, let note = otherURLs.map(client.context.proxyNote).first(where: { !$0.isEmpty }) {
+                    logger.warn("no other member answers" + note)
+                    hasNamedProxy = true
+                }
                 let mayBeLast: Bool = flags.hasLog && !wasUnlisted
                 if mayBeLast, patientUntil <= Clock.now { return flags }
             }
@@ -84,9 +89,11 @@ struct AdditionWait {
         "the cluster does not list this member, which keeps its data and waits: it was removed, or the data belongs to an earlier cluster. "
         + "etcd-admin restore-member moves the data aside, and adds the member"
 
+    private var otherURLs: [TransportURL] { flags.initialCluster.filter { $0.name != flags.name }.flatMap(\.peerURLs) }
+
     /// Asks all others at once, since some may be down or behind.
     private func ask(_ client: PooledHTTPClient, _ loop: EventLoop) -> Finding {
-        let urls: [TransportURL] = flags.initialCluster.filter { $0.name != flags.name }.flatMap(\.peerURLs)
+        let urls: [TransportURL] = otherURLs
         var lists: [[ClusterMember]] = []
         var request: HTTP1ClientRequest = HTTP1ClientRequest("GET", "/members")
         let timeout: Interval = max(.seconds(2), flags.peerDialTimeout)

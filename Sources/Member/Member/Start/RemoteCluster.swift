@@ -49,8 +49,8 @@ struct RemoteCluster: Equatable {
         switch peers.get("/members", at: url, timeout: timeout) {
         case .failure(let failure): return .failure(failure)
         case .success(let answer):
-            guard answer.status == 200 else { return .failure(RemoteFailure(description: "HTTP status \(answer.status)")) }
-            guard let id = answer.clusterID else { return .failure(RemoteFailure(description: "no cluster id in the answer")) }
+            guard answer.status == 200 else { return .failure(RemoteFailure(description: "HTTP status \(answer.status)\(answer.proxyNote)")) }
+            guard let id = answer.clusterID else { return .failure(RemoteFailure(description: "no cluster id in the answer\(answer.proxyNote)")) }
             do throws(JSONError) {
                 return .success(RemoteCluster(id: id, members: try [ClusterMember](membersJSON: answer.body.span)))
             } catch {

@@ -14,6 +14,8 @@ struct RemoteAnswer {
     var body: Bytes
     /// Of the header X-Etcd-Cluster-ID, if it holds one.
     var clusterID: ClusterID?
+    /// Names the web proxy that may have answered in place of the member.
+    var proxyNote: String = ""
 }
 
 struct RemoteFailure: Error, Equatable, CustomStringConvertible {
@@ -42,7 +44,8 @@ struct HTTPRemotePeers: RemotePeers {
             return .failure(RemoteFailure(description: "\(failure)\(hint)", isOfTLS: isOfTLS))
         case .success(let response):
             let id = response.header("x-etcd-cluster-id").flatMap { UInt64($0, radix: 16) }
-            return .success(RemoteAnswer(status: response.status, body: response.body, clusterID: id.map { ClusterID($0) }))
+            let note: String = ProxyRules.environment.note(for: address)
+            return .success(RemoteAnswer(status: response.status, body: response.body, clusterID: id.map { ClusterID($0) }, proxyNote: note))
         }
     }
 }

@@ -110,7 +110,7 @@ final class StreamReader: HTTP1ClientHandler, TimerHandler {
         guard response.status == 200 else { return }
         guard PeerHeaders.supportsStreams(response.header("x-server-version"), transport.identity) else {
             let version = response.header("x-server-version") ?? "unknown"
-            return giveUp(connection, "dial", "the remote peer's version \(version) is too old")
+            return giveUp(connection, "dial", "the remote peer's version \(version) is too old\(connection.proxyNote)")
         }
         if let objection = transport.meet(at: link.id, response, text: "") { return giveUp(connection, "dial", objection) }
         delay = transport.limits.redialDelay
@@ -220,7 +220,7 @@ final class StreamReader: HTTP1ClientHandler, TimerHandler {
         let status = response?.status ?? 0
         if let response, let objection = transport.meet(at: link.id, response, text: text) { return dialFailed(connection, objection) }
         switch status {
-        case 404: dialFailed(connection, "peer \(link.id.hex) failed to find local node \(transport.identity.memberID.hex)")
+        case 404: dialFailed(connection, "peer \(link.id.hex) failed to find local node \(transport.identity.memberID.hex)\(connection.proxyNote)")
         case 412 where text == "incompatible version":
             warnOnce("request sent was ignored by remote peer due to server version incompatibility", text)
             dialFailed(connection, text)
@@ -228,7 +228,7 @@ final class StreamReader: HTTP1ClientHandler, TimerHandler {
             warnOnce("request sent was ignored by remote peer due to cluster ID mismatch", text)
             dialFailed(connection, text)
         case 412: dialFailed(connection, "unhandled error \"\(text)\" when precondition failed")
-        default: dialFailed(connection, "unhandled http status \(status) (\(text.prefix(200)))")
+        default: dialFailed(connection, "unhandled http status \(status) (\(text.prefix(200)))\(connection.proxyNote)")
         }
     }
 

@@ -60,6 +60,8 @@ package final class HTTP1ClientConnection: ConnectorDelegate, EventHandler, Time
     package var isClosed: Bool { if case .closed = state { true } else { false } }
     /// The server's address and port as text; empty without a connection.
     package var serverAddress: String { Socket.peerAddress(stream?.descriptor ?? -1)?.description ?? "" }
+    /// See `HTTP1ClientContext.proxyNote`. The reason of a failure already ends with it.
+    package var proxyNote: String { context.proxyNote(for: url) }
     /// Bytes of the request that the socket has not taken.
     package var unsentBytes: Int { out.count - outOffset }
 
@@ -298,7 +300,7 @@ package final class HTTP1ClientConnection: ConnectorDelegate, EventHandler, Time
     private func fail(_ failure: HTTP1ClientFailure) {
         let handler = self.handler
         close()
-        handler?.failed(self, failure)
+        handler?.failed(self, HTTP1ClientFailure(failure.kind, failure.reason + proxyNote))
     }
 
     /// Ends the connection; its handler hears nothing more.

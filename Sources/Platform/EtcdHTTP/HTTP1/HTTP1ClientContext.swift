@@ -23,6 +23,9 @@ package final class HTTP1ClientContext {
 
     deinit { unsafe readBuffer.deallocate() }
 
+    /// Names the web proxy through which `url` is reached, for the end of an error message. Empty for a direct connection.
+    package func proxyNote(for url: TransportURL) -> String { proxies.note(for: url) }
+
     /// The way to a server. `forwarder` is the proxy that takes the requests and passes them on, as HTTP proxies do for servers without TLS.
     func route(to url: TransportURL, timeout: Interval) throws(Connector.Failure) -> (connector: Connector, forwarder: ForwardProxy?) {
         func connector(_ place: Connector.Destination.Place, host: String, isSecure: Bool) -> Connector {
@@ -34,5 +37,13 @@ package final class HTTP1ClientContext {
             return (connector(.tcp(proxy.address), host: proxy.address.host, isSecure: proxy.kind == .https), proxy)
         }
         return (connector(.init(url.hostAndPort, through: proxy), host: url.hostAndPort.hostWithoutZone, isSecure: url.isTLS), nil)
+    }
+}
+
+extension ProxyRules {
+    /// See `HTTP1ClientContext.proxyNote`.
+    package func note(for url: TransportURL) -> String {
+        guard !url.isUnix, let proxy = try? proxy(for: url.hostAndPort, isSecure: url.isTLS) else { return "" }
+        return " (through the web proxy \(proxy); to connect directly, add \(url.host) to NO_PROXY)"
     }
 }

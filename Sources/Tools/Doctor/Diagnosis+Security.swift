@@ -127,7 +127,10 @@ extension Diagnosis {
 
     /// The caller is in a container, and the members have names without a domain, as the services of a compose file do.
     private var isInPrivateNetwork: Bool {
-        let hosts = facts.members.flatMap(\.listed.peerURLs).compactMap { try? TransportURL($0).host }
+        // The member of single.yml has no peers, and keeps the default peer URL.
+        let isSingleService: Bool = facts.compose != nil && facts.members.map(\.listed.peerURLs) == [["http://localhost:2380"]]
+        let urls: [String] = facts.members.flatMap { isSingleService ? $0.listed.clientURLs : $0.listed.peerURLs }
+        let hosts: [String] = urls.compactMap { try? TransportURL($0).host }
         return facts.isInContainer && !hosts.isEmpty && hosts.allSatisfy { $0 != "localhost" && !$0.contains(".") && !$0.contains(":") }
     }
 }

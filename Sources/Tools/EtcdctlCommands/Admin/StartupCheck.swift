@@ -1,6 +1,7 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
+import EtcdHTTP
 import EtcdPlatform
 import MemberFlags
 import Service
@@ -8,14 +9,14 @@ import Service
 /// `etcd-admin startup-check`: decides whether the members of a Compose project have started, so that `docker compose up --detach` can fail.
 ///
 /// It passes if the cluster serves, or if most initial members keep running: they may need long to read their data, or to find each other.
-/// Docker resolves a service's name only while its container runs. The check never stops a member, and no member or proxy waits for it.
+/// The check never stops a member, and no member or proxy waits for it.
 struct StartupCheck {
     static var command: Command {
         Command(
             "startup-check", "Fail if the members of a Compose project exit at each start",
             text: """
-                Succeeds as soon as the cluster serves, or the containers of most --founders keep running. Otherwise it fails after 20 seconds,
-                and prints the invalid settings among its own ETCD_ variables.
+                Succeeds as soon as the cluster serves, or most --founders have accepted connections for 10 seconds without a break.
+                Otherwise it fails after 20 seconds, and prints the invalid settings among its own ETCD_ variables.
                 """,
             flags: [.string("listen-url", "after a success, keep running and answer health checks at this URL")]
         ) { invocation throws(ExitError) in
@@ -24,7 +25,7 @@ struct StartupCheck {
         }
     }
 
-    /// Docker's first pauses between restarts are too short to notice. Within this time they grow to several seconds.
+    /// A member that cannot start usually exits well within this time.
     private static let runTimeMin: Interval = .seconds(10)
     private static let timeout: Interval = .seconds(20)
 
@@ -55,19 +56,15 @@ struct StartupCheck {
         client.timeout = 0.5
         defer { client.close() }
         let limit: Instant = Clock.now + Self.timeout
-        var runningSince: [String: Instant] = [:]
+        let context = HTTP1ClientContext(client.loop, dialer: try admin.command.httpDialer(client), proxies: .direct)
+        let probes: [UptimeProbe] = admin.founders.map { UptimeProbe(url(of: $0, client.configuration), context: context) }
+        defer { for probe in probes { probe.close() } }
         while !isServing(client) {
-            for member in admin.founders {
-                runningSince[member.name] = isRunning(member) ? runningSince[member.name] ?? Clock.now : nil
-            }
-            let failing: [EtcdConfiguration.Member] = admin.founders.filter { member in
-                guard let since = runningSince[member.name] else { return true }
-                return Clock.now < since + Self.runTimeMin
-            }
+            let failing: [EtcdConfiguration.Member] = zip(admin.founders, probes).filter { $1.uptime < Self.runTimeMin }.map(\.0)
             let isMajorityRunning: Bool = 2 * failing.count < admin.founders.count
             if isMajorityRunning { break }
             if limit <= Clock.now { return failing }
-            Waker().park(until: Clock.now + .milliseconds(100))
+            client.loop.pause(.milliseconds(100))
         }
         return []
     }
@@ -79,8 +76,12 @@ struct StartupCheck {
         } catch { return error.isLoginRejected }
     }
 
-    private func isRunning(_ member: EtcdConfiguration.Member) -> Bool {
-        member.peerURLs.contains { (try? Resolver.resolveNow($0.host, port: $0.port, timeout: .seconds(1))) != nil }
+    /// The endpoint on the member's host. Its peer URL is the second choice, because a member listens there only after it has read its data.
+    private func url(of member: EtcdConfiguration.Member, _ configuration: ClientConfiguration) -> TransportURL {
+        let own: [Endpoint] = configuration.endpoints.filter { member.peerURLs.map(\.host).contains($0.host) }
+        guard own.count == 1, let endpoint = own.first else { return member.peerURLs[0] }
+        let isTLS: Bool = endpoint.isTLS || endpoint.isIndifferentToTLS && configuration.security.isDefault
+        return (try? TransportURL((isTLS ? "https://" : "http://") + endpoint.authority)) ?? member.peerURLs[0]
     }
 
     private func report(_ failing: [EtcdConfiguration.Member]) -> String {

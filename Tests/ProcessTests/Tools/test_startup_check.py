@@ -1,0 +1,20 @@
+"""`etcd-admin startup-check` on a cluster that does not serve. Its addresses always resolve, so only the members can tell whether they run."""
+
+import socket
+import subprocess
+
+from etcdtest import paths
+from etcdtest.server import free_port
+from etcdtest.waiting import PATIENCE
+
+
+def check(port):
+    flags = [f"--founders=m1=http://127.0.0.1:{free_port()}", f"--endpoints=127.0.0.1:{port}"]
+    return subprocess.Popen([paths.OURS.with_name("etcd-admin"), "startup-check", *flags], stderr=subprocess.PIPE, text=True)
+
+
+def test_a_member_that_is_still_starting_passes_and_one_that_has_exited_fails():
+    # A member that reads its data listens, and does not answer.
+    with socket.create_server(("127.0.0.1", 0)) as silent, check(silent.getsockname()[1]) as starting, check(free_port()) as exited:
+        assert starting.wait(PATIENCE) == 0, starting.stderr.read()
+        assert exited.wait(PATIENCE) == 1 and "do not keep running: m1" in exited.stderr.read()

@@ -300,3 +300,19 @@ def test_a_waiting_member_joins_when_it_is_added_and_waits_again_when_it_was_rem
             assert member.wait(PATIENCE) == 0
         finally:
             member.kill()
+
+
+def test_a_restore_can_keep_the_current_members_and_refuses_to_leave_one_out(admin, three):
+    snapshot = admin.save(three.any())
+    added = three.join("ours", learner=True)
+    admin("promote", added.name)
+    assert added.peer_url in admin("restore", "--keep-members", snapshot, code=1).stderr
+    admin.joiners.append(added)
+    with admin.founders[2] as removed:
+        three.remove(removed)
+        added.put(b"key", b"later")
+        added.stop()
+        admin("restore", "--keep-members", snapshot)
+    admin.restart(*three.members)
+    assert added.get(b"key") == b"saved"
+    assert {(one.name, one.isLearner) for one in added.call("MemberList").members} == {(member.name, False) for member in three.members}

@@ -16,7 +16,7 @@ enum ClusterRestore {
                 place. The old data is kept for put-back. Members that are restarted automatically need no further action.
 
                 An added member that is running becomes a learner of the restored cluster. An added member that is stopped is left
-                without data.
+                without data. With --keep-members, the restored cluster has the current voters and learners instead.
 
                 After the loss of a majority, pass the data directory of a stopped member in place of the snapshot, and add
                 --with-uncommitted.
@@ -25,6 +25,7 @@ enum ClusterRestore {
             flags: [
                 .string("initial-cluster-token", "cluster token; defaults to the token in the members' environment variables, or etcd-cluster"),
                 .int("bump-revision", "add this to the revision and mark earlier revisions as compacted, so that watchers list their keys again"),
+                .bool("keep-members", "keep the current voters and learners, as the logs in --data-dirs list them"),
                 skipHashCheck,
                 UnpackedFile.identityFlag, StoredFiles.uncommittedFlag,
             ]
@@ -44,16 +45,17 @@ enum ClusterRestore {
         return try offline { () throws(ToolError) in
             let hadData = directories.hasData
             let replacement = try RestoreInterruption.replacement(directories, directories.names)
-            var learners: [EtcdConfiguration.Member] = []
-            for joiner in admin.joiners where try replacement.isRunning(joiner.name) { learners.append(joiner) }
+            let current: RestoredMembers? = invocation.bool("keep-members") ? try currentMembers(admin, directories) : nil
+            let members: RestoredMembers =
+                if let current { current } else { try RestoredMembers(founders: admin.founders, joiners: admin.joiners, replacement: replacement) }
             try replacement.prepare(
-                snapshot: snapshot, voters: admin.founders, learners: learners, token: token(invocation), revisionBump: bump,
+                snapshot: snapshot, voters: members.voters, learners: members.learners, token: token(invocation), revisionBump: bump,
                 skipsHashCheck: invocation.bool("skip-hash-check"), identityPath: invocation.text("identity"),
                 takesUncommitted: invocation.bool("with-uncommitted"))
             try replacement.stopMembers(timeout: admin.wait)
             RestoreInterruption.enter(.replacing)
             let kept = try replacement.commit()
-            let names = admin.founders.map(\.name) + learners.map { $0.name + " (as a learner)" }
+            let names = members.voters.map(\.name) + members.learners.map { $0.name + " (as a learner)" }
             Terminal.print("Restored \(names.joined(separator: ", ")) from \(snapshot)\n")
             Terminal.print(
                 hadData
@@ -62,6 +64,12 @@ enum ClusterRestore {
                         + "elsewhere, as from another compose file, is unchanged\n")
             return admin.returningMajority(replacement)
         }
+    }
+
+    private static func currentMembers(_ admin: AdminContext, _ directories: MemberDirectories) throws(ToolError) -> RestoredMembers? {
+        let current: RestoredMembers? = try RestoredMembers(currentIn: directories, founders: admin.founders, joiners: admin.joiners)
+        if current == nil { Terminal.error("No data directory lists the current members, so the initial members become the voters\n") }
+        return current
     }
 
     /// The members' ids follow from it. With their own, the others still recognize a founder that comes back without its data. Founders that

@@ -131,6 +131,11 @@ struct BackupSettings: Sendable {
         if configuration.password.isEmpty, let colon = configuration.user.firstIndex(of: ":") {
             (configuration.user, configuration.password) = (String(configuration.user[..<colon]), String(configuration.user[colon...].dropFirst()))
         }
+        let hasNoLogin: Bool = configuration.user.isEmpty && configuration.password.isEmpty
+        if hasNoLogin, let password = ComposeEnvironment()?.rootPassword {
+            configuration.user = "root"
+            configuration.password = password
+        }
         guard configuration.user.isEmpty == configuration.password.isEmpty else {
             throw UsageError("--user and a password belong together, and one is missing", status: 2)
         }

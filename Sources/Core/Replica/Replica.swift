@@ -273,7 +273,7 @@ package struct Replica: ~Copyable {
             case .history: watches.hub.sliceReturned()
             case .leaseKeys(let listing): leaseCalls.finish(listing, effects.responses)
             }
-        case .checkpointEnded(let reason): configuration.bbolt = .ended(reason: reason)
+        case .checkpointEnded(let reason): configuration.bbolt = configuration.bbolt.isRollbackWanted ? .ended(reason: reason) : .off
         case .checkpointSizes(let sizes): commits.checkpoint = sizes
         case .diskSpace(let isLow):
             raft.reportDisk(isLow: isLow)

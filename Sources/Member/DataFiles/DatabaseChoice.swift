@@ -13,7 +13,7 @@ package enum DatabaseChoice {
         else {
             return present.first
         }
-        // A checkpoint trails our database, but only it is safe to copy while it is written. It has no v2 keys.
+        // A checkpoint trails our database, but only it is safe to copy while it is written. It may lack the v2 keys.
         if bolt.checkpointMark != nil {
             let isPreferred: Bool = SyncedEnd.isCopy(in: log) && (try? reader(ours).lastKey(of: .v2)) == nil
             return isPreferred && (try? BoltReader(theirs)) != nil ? theirs : ours

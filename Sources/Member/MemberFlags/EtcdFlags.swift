@@ -132,7 +132,7 @@ package enum EtcdFlags {
         .init(
             "keep-bbolt", .bool, "false", "Database and history",
             "Keep member/snap/db current, so that upstream etcd can start on this directory. Until set to false, it is on after a migration from "
-                + "etcd and for new data in the compat image. Only in etcd-swift."
+                + "etcd. If it is not set, the compat image keeps the file for new data, but prepares no rollback. Only in etcd-swift."
         ),
         .init("quota-backend-bytes", .int, "0", "Database and history", "Database size at which writes are rejected (0: 2 GiB; negative: no limit)."),
         .init(

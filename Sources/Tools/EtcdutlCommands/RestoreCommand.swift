@@ -70,7 +70,7 @@ enum RestoreCommand {
             token: flags.text("initial-cluster-token"), skipsHashCheck: flags.bool("skip-hash-check"), revisionBump: bump,
             marksCompacted: flags.bool("mark-compacted"), logger: Logger.tool, identityPath: flags.text("identity"))
         (work.sourceLog, work.takesUncommitted) = (flags.text("from-wal-dir"), flags.bool("with-uncommitted"))
-        work.keepsBbolt = try flags.isSet("keep-bbolt") ? flags.bool("keep-bbolt") : RestoredCheckpoint.isWantedByDefault()
+        work.bboltPurpose = try RestoredCheckpoint.purpose(flag: flags.isSet("keep-bbolt") ? flags.bool("keep-bbolt") : nil)
         let findings = try work.run { done, of in
             total = of
             bar.update(done, of: of) { GoText.size(UInt64(clamping: $0)) }

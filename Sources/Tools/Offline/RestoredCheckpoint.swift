@@ -9,11 +9,12 @@ import Storage
 package enum RestoredCheckpoint {
     private static let variable: String = "ETCD_KEEP_BBOLT"
 
-    /// The default of the setting: the member's variable if it is set, and otherwise whether this is the compat image.
-    package static func isWantedByDefault() throws(ToolError) -> Bool {
+    /// Nil if no file is wanted. The flag takes precedence over the member's variable, and that variable over the default of the compat image.
+    package static func purpose(flag: Bool? = nil) throws(ToolError) -> BboltPurpose? {
+        if let flag { return flag ? .rollback : nil }
         let text: String = ProcessEnvironment.all.last { $0.name == variable }?.value ?? ""
-        if text.isEmpty { return EtcdInvocation.isInCompatImage }
-        do throws(GoTextError) { return try GoText.bool(text) } catch {
+        if text.isEmpty { return EtcdInvocation.isInCompatImage ? .fileOnly : nil }
+        do throws(GoTextError) { return try GoText.bool(text) ? .rollback : nil } catch {
             throw ToolError("\(variable) is \(GoText.quote(text)); set it to true or false, or unset it")
         }
     }
@@ -21,9 +22,9 @@ package enum RestoredCheckpoint {
     /// The files that `write` creates in the folder `member`, besides the checkpoint.
     static let companions: [String] = ["incarnation", DataDirectory.keepBboltName]
 
-    static func write(_ store: BackendWriter, inMember member: String, logger: Logger) throws {
-        try Files.replace("\(member)/\(DataDirectory.keepBboltName)", with: Bytes())
-        guard try !store.hasV2KeysWithoutPlace() else {
+    static func write(_ store: BackendWriter, for purpose: BboltPurpose, inMember member: String, logger: Logger) throws {
+        try Files.replace("\(member)/\(DataDirectory.keepBboltName)", with: Bytes(purpose.rawValue))
+        guard try purpose == .fileOnly || !store.hasV2KeysWithoutPlace() else {
             return logger.warn("member/snap/db is not written, because the snapshot has keys of the v2 API, which upstream etcd lacks from 3.6 on")
         }
         // A member continues only a checkpoint that has the number of its own directory.

@@ -40,7 +40,7 @@ package struct SnapshotRestore {
     package var sourceLog = ""
     package var takesUncommitted = false
     /// Also write `member/snap/db` (`RestoredCheckpoint`).
-    package var keepsBbolt: Bool = false
+    package var bboltPurpose: BboltPurpose?
     /// For a trial, on which no member starts.
     var omitsLongRows = false
 
@@ -170,7 +170,7 @@ package struct SnapshotRestore {
 
     /// The store reports a write without disk space as an input/output error, so this adds how much space there was.
     private func explained(_ error: any Error, room: Int64, _ snapshotBytes: Int) -> ToolError {
-        let needed = Int64(snapshotBytes) * (keepsBbolt ? 2 : 1) + Int64(WALLimits().segmentBytes)
+        let needed = Int64(snapshotBytes) * (bboltPurpose == nil ? 1 : 2) + Int64(WALLimits().segmentBytes)
         guard room < needed else { return error as? ToolError ?? ToolError("\(error)") }
         let (has, wants) = (GoText.size(UInt64(max(0, room))), GoText.size(UInt64(needed)))
         return ToolError("\(error); the disk of \(dataDirectory) had \(has) free, and about \(wants) are needed")
@@ -276,7 +276,7 @@ package struct SnapshotRestore {
         if let fault = backend.fault { throw fault }
         if let batch = backend.seal() { try writer.commit(batch) }
         try writer.sync()
-        if keepsBbolt { try RestoredCheckpoint.write(writer, inMember: isInPlace ? member : building, logger: logger) }
+        if let bboltPurpose { try RestoredCheckpoint.write(writer, for: bboltPurpose, inMember: isInPlace ? member : building, logger: logger) }
         var text = ByteBuffer()
         v2.writeSnapshot(withKeys: false, into: &text)
         return (Bytes(text.freeze()), term)

@@ -31,7 +31,9 @@ extension Replica {
         do throws(GRPCError) {
             target = try DowngradeRules.target(message.version)
             // A script for a rollback lowers the version first, and need not know that it has never risen.
-            if configuration.bbolt != .off, target == Version(3, 5), target == state.membership.version, state.membership.downgradeTarget == nil {
+            if configuration.bbolt.isRollbackWanted, target == Version(3, 5), target == state.membership.version,
+                state.membership.downgradeTarget == nil
+            {
                 return responses.answer(read.request.ticket, state.downgradeResponse(stamp))
             }
             try DowngradeRules.validate(target, cluster: state.membership.version, underWay: state.membership.downgradeTarget)

@@ -1,10 +1,14 @@
 /// Whether the driver keeps a checkpoint on which upstream etcd can start (`--keep-bbolt`).
 package enum BboltState: Sendable, Equatable {
     case off
+    /// The driver keeps the file for scripts that look for it, and nobody has asked for a rollback.
+    case fileOnly
     case kept
     case ended(reason: String)
 
     var isKept: Bool { if case .kept = self { true } else { false } }
+    var hasFile: Bool { isKept || self == .fileOnly }
+    var isRollbackWanted: Bool { self != .off && self != .fileOnly }
 }
 
 /// What the driver knows of the room for a checkpoint.

@@ -60,6 +60,6 @@ extension Replica {
 
     /// The checkpoint would have to make room for the copy of the database.
     var defragmentationEndsRollback: Bool {
-        configuration.bbolt.isKept && commits.checkpoint?.spareDiskBytes ?? .max < state.store.backend.sizeInUseBytes
+        configuration.bbolt.hasFile && commits.checkpoint?.spareDiskBytes ?? .max < state.store.backend.sizeInUseBytes
     }
 }

@@ -77,9 +77,9 @@ extension Replica {
     /// Decoding makes this character of whatever is not UTF-8, so that different names would become one.
     func checkName(_ name: String) throws(CallError) {
         if name.unicodeScalars.contains("\u{FFFD}") { throw .nameIsNoText }
-        guard configuration.bbolt.isKept, name.utf8.count > 32_768 else { return }
+        guard configuration.bbolt.hasFile, name.utf8.count > 32_768 else { return }
         throw .other(
-            "etcdserver: the name has \(name.utf8.count) bytes, and upstream etcd could not start again with more than 32768; choose a shorter one")
+            "etcdserver: the name has \(name.utf8.count) bytes, and member/snap/db can hold no name of more than 32768; choose a shorter one")
     }
 
     mutating func admitUserCall(_ request: Request, _ batch: RequestBatch, into effects: inout Effects) throws(CallError) {

@@ -54,7 +54,7 @@ extension Replica {
 
     /// A member that has to answer before the first v2 write, and has not.
     private var silentForV2: ClusterMember? {
-        guard configuration.bbolt != .off, state.renewsV2Directories, !state.v2.isStored else { return nil }
+        guard configuration.bbolt.isRollbackWanted, state.renewsV2Directories, !state.v2.isStored else { return nil }
         return state.membership.sorted.first { $0.id != configuration.memberID && $0.isStarted && monitors.v2.answers[$0.id] == nil }
     }
 

@@ -33,6 +33,7 @@ package struct BoltImport: ~Copyable {
     /// snapshot's sha256, which is not checked here.
     ///
     /// `isGoMembers`: a Go member has written the file lately. If there are v2 keys in it, they are left from before, and are not taken.
+    /// The v2 keys of a checkpoint are current.
     /// `decodesRows`: a row that is no KeyValue is an error. Otherwise that shows when the keys of the store are loaded.
     /// `omitsLongRows`: their pages stay holes. The store is good only for its keys and hashes (`Engine.open(withoutLongRows:)`).
     package init(
@@ -43,7 +44,7 @@ package struct BoltImport: ~Copyable {
         let store = try NewStore(path, mapBytes: max(mapBytes, 2 * Self.size(bolt)), pace, closingBy: closer, omitsLongRows: omitsLongRows)
         try self.init(bolt, .file(store))
         self.decodesRows = decodesRows
-        if isGoMembers { buckets.removeAll { Bucket(name: $0.name) == .v2 } }
+        if isGoMembers, reader.checkpointMark == nil { buckets.removeAll { Bucket(name: $0.name) == .v2 } }
     }
 
     /// Completes the store that `rows` has begun while `bolt` was growing.

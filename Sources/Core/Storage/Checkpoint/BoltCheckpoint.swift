@@ -112,10 +112,12 @@ package final class BoltCheckpoint {
         try append(from: store)
         let finishedKey: [UInt8] = MetaKey.finishedCompactRevision.bytes
         if !hasOutdatedLeaves { finishedCompaction = try store.value(.meta, key: finishedKey) }
-        let copies: [BucketCopy] = try store.copyBuckets(hasV2Keys: false).buckets
+        // Below cluster version 3.6 the `.snap` file has the v2 keys. From then on, a database that is rebuilt from this file needs them here.
+        let hasV2Keys: Bool = try store.hasV2KeysWithoutPlace()
+        let copies: [BucketCopy] = try store.copyBuckets(hasV2Keys: hasV2Keys).buckets
         var pages = BoltPageWriter(placingIn: file)
         var root = BoltTreeWriter()
-        for bucket in Bucket.allCases where bucket != .v2 {
+        for bucket in Bucket.allCases where hasV2Keys || bucket != .v2 {
             var tree = BoltTreeWriter()
             if bucket == .key { try rows.addBranches(to: &tree, in: &pages) }
             for (key, stored) in copies.first(where: { $0.bucket == bucket })?.contents ?? [] {

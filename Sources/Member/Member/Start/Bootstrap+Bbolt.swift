@@ -1,4 +1,5 @@
 import Cluster
+import CommandLine
 import DataFiles
 import EtcdBase
 import EtcdPlatform
@@ -9,21 +10,35 @@ import Storage
 
 /// What a start does with `member/snap/db`.
 extension Bootstrap {
-    /// In `keepBboltFile`: `--max-cluster-version` is set.
-    private static var heldByFlag: String { "until the version is released\n" }
-
-    /// Start scripts that were written for etcd look for `member/snap/db` to tell whether a member has data. So the compat image turns `--keep-bbolt` on
-    /// for a new or restored directory. The setting is stored immediately, in case this start fails.
+    /// The compat image keeps the file in a new or restored directory. The purpose is stored immediately, in case this start fails.
     func applyImageDefaultForBbolt(_ directory: DataDirectory, hasLog: Bool) throws(FileError) {
         let isNew: Bool = !hasLog || directory.isFirstUse
         guard flags.isInCompatImage, flags.keepsBbolt == nil, isNew, Files.stamp(directory.keepBboltFile) == nil else { return }
-        try Files.replace(directory.keepBboltFile, with: Bytes())
+        let isFromUpstream: Bool = Files.stamp(directory.goDatabase) != nil && directory.checkpointMark == nil
+        try directory.store(isFromUpstream ? .rollback : .fileOnly)
+    }
+
+    /// A cluster below version 3.6 has upstream members, or is held there for a rollback. Replacing its members one by one must not raise the version.
+    func inheritRollback(from members: [ClusterMember], _ directory: DataDirectory) throws(FileError) {
+        guard keepsFileOnly(directory) else { return }
+        for url in members.filter(\.isStarted).flatMap(\.peerURLs) {
+            guard let answer = try? peers.get("/version", at: url, timeout: flags.peerDialTimeout).get(),
+                let text = try? RemoteVersion(json: answer.body.span).cluster, let version = Version(text)
+            else { continue }
+            let isHeldBack: Bool = version >= Version(3, 4) && version < Version(3, 6)
+            if isHeldBack { try directory.store(.rollback) }
+            return
+        }
+    }
+
+    private func keepsFileOnly(_ directory: DataDirectory) -> Bool {
+        flags.settings?.isSet("keep-bbolt") != true && directory.bboltPurpose == .fileOnly
     }
 
     /// Without the flag, `--keep-bbolt` stays as it was, and an import turns it on.
     func decidingOnBbolt(_ directory: DataDirectory, isFirstImport: Bool = false) -> Bootstrap {
         // Whoever has held the version for a migration finishes that by removing the setting.
-        let isFinished: Bool = flags.maxClusterVersion == nil && (try? Files.read(directory.keepBboltFile))?.string == Self.heldByFlag
+        let isFinished: Bool = flags.maxClusterVersion == nil && directory.bboltPurpose == .heldVersion
         let wasOn: Bool = directory.checkpointMark != nil || Files.stamp(directory.keepBboltFile) != nil
         var decided: Bootstrap = self
         decided.flags.keepsBbolt = flags.keepsBbolt ?? (isFirstImport || wasOn && !isFinished)
@@ -52,9 +67,15 @@ extension Bootstrap {
         }
     }
 
+    func configureBbolt(_ configuration: inout ReplicaConfiguration, _ directory: DataDirectory, _ engine: Engine) throws {
+        guard flags.keepsBbolt == true else { return }
+        configuration.ownV2SnapshotBytesMax = .max
+        configuration.bbolt = keepsFileOnly(directory) ? .fileOnly : .kept
+        if configuration.bbolt == .kept { try prepareForRollback(&configuration, engine) }
+    }
+
     /// Keeps the log and the `.snap` files usable for the release that the cluster is at.
-    func prepareForRollback(_ configuration: inout ReplicaConfiguration, _ engine: Engine) throws {
-        (configuration.bbolt, configuration.ownV2SnapshotBytesMax) = (.kept, .max)
+    private func prepareForRollback(_ configuration: inout ReplicaConfiguration, _ engine: Engine) throws {
         if !configuration.site.isEmpty { logger.warn("with --site, a rollback to upstream etcd is possible only after the standbys are removed") }
         let database: Backend = try Backend(engine)
         let stored: Version = max((try? Membership(clusterID: .zero, from: database))?.version?.minorRelease ?? Version(3, 5), Version(3, 5))
@@ -73,17 +94,23 @@ extension Bootstrap {
             if directory.checkpointMark != nil {
                 try Files.removeLarge(directory.goDatabase)
                 try Files.syncDirectory(directory.snap)
-                logger.warn("--keep-bbolt is off now, so member/snap/db was removed. A rollback to upstream etcd needs etcdutl migrate")
+                logger.warn(
+                    "--keep-bbolt is off now, so member/snap/db was removed"
+                        + (directory.bboltPurpose == .fileOnly ? "" : ". A rollback to upstream etcd needs etcdutl migrate"))
             }
             try putGoDatabaseAside(directory)
             try Files.removeTree(directory.keepBboltFile)
             return nil
         }
-        let setting: String = flags.maxClusterVersion == nil ? "" : Self.heldByFlag
-        if (try? Files.read(directory.keepBboltFile))?.string != setting { try Files.replace(directory.keepBboltFile, with: Bytes(setting)) }
-        logger.info("keeping member/snap/db and the cluster's version, so that upstream etcd can start here; --keep-bbolt=false ends that")
+        let isForRollback: Bool = !keepsFileOnly(directory)
+        if isForRollback {
+            try directory.store(flags.maxClusterVersion == nil ? .rollback : .heldVersion)
+            logger.info("keeping member/snap/db and the cluster's version, so that upstream etcd can start here; --keep-bbolt=false ends that")
+        } else {
+            logger.info("keeping member/snap/db for scripts that look for it")
+        }
         let kept: KeptBbolt = KeptBbolt(
-            in: directory.snap, mark: directory.incarnation, quotaBytes: flags.backendQuota, logger: logger)
+            in: directory.snap, mark: directory.incarnation, quotaBytes: flags.backendQuota, isForRollback: isForRollback, logger: logger)
         try kept.follow(store)
         return kept
     }
@@ -114,6 +141,12 @@ extension Bootstrap {
 
 extension DataDirectory {
     fileprivate var keepBboltFile: String { "\(member)/\(Self.keepBboltName)" }
+    fileprivate var bboltPurpose: BboltPurpose? { (try? Files.read(keepBboltFile)).flatMap { BboltPurpose(rawValue: $0.string) } }
+
+    fileprivate func store(_ purpose: BboltPurpose) throws(FileError) {
+        if bboltPurpose != purpose { try Files.replace(keepBboltFile, with: Bytes(purpose.rawValue)) }
+    }
+
     /// The `incarnation` of the directory whose checkpoint `db` is.
     var checkpointMark: UInt64? { (try? BoltReader(unverified: goDatabase))?.checkpointMark }
 }

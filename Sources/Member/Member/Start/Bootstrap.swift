@@ -192,6 +192,7 @@ struct Bootstrap<Peers: RemotePeers> {
     private func join(
         as place: JoinDecision<Peers>.Place, _ directory: DataDirectory, _ walDirectory: String, now: Instant
     ) throws -> Bootstrapped {
+        try inheritRollback(from: place.members, directory)
         // What is left of an earlier member says nothing about this one.
         if try Files.kind(directory.originFile) != nil { try Files.remove(directory.originFile) }
         let wal = try WALWriter.create(
@@ -335,7 +336,7 @@ struct Bootstrap<Peers: RemotePeers> {
         if !found.remotes.isEmpty { configuration.statedMembership = nil }
         configuration.siteMemory = try siteMemory(directory)
         configuration.takesOverFromEtcd = try Files.kind(directory.goDatabase) == .file && directory.checkpointMark == nil
-        if flags.keepsBbolt == true { try prepareForRollback(&configuration, engine) }
+        try configureBbolt(&configuration, directory, engine)
         let recovered = try Replica.recover(
             configuration, from: found, engine: engine,
             places: .init(database: directory.snap, log: walDirectory), wallMilliseconds: Clock.wallNanoseconds / 1_000_000,

@@ -27,6 +27,7 @@ final class KeptBbolt {
     var quotaBytes: Int64?
     private let directory: String
     private let mark: UInt64
+    private let isForRollback: Bool
     private let logger: Logger
 
     private static let interval: Interval = .seconds(5)
@@ -34,7 +35,8 @@ final class KeptBbolt {
     /// Well above what `SpaceGuard` needs, so that the checkpoint goes before any alarm comes.
     private static let freeBytesMin: Int64 = 6 * SpaceGuard.reserveBytes
 
-    init(in directory: String, mark: UInt64, quotaBytes: Int64?, logger: Logger) {
+    init(in directory: String, mark: UInt64, quotaBytes: Int64?, isForRollback: Bool, logger: Logger) {
+        self.isForRollback = isForRollback
         (self.directory, self.mark, self.quotaBytes, self.logger) = (directory, mark, quotaBytes, logger)
     }
 
@@ -192,7 +194,7 @@ final class KeptBbolt {
     private func check(_ store: BackendWriter) throws {
         lookAtDisk()
         if spareBytes < 0 { throw Obstacle.noRoom }
-        if try store.hasV2KeysWithoutPlace() { throw Obstacle.v2Keys }
+        if isForRollback, try store.hasV2KeysWithoutPlace() { throw Obstacle.v2Keys }
         if checkpoint?.wasChanged(at: path) == true { throw try putChangedFileAside() }
     }
 
@@ -214,8 +216,11 @@ final class KeptBbolt {
             for file in [path, temporary] { try Files.removeTree(file) }
             try Files.syncDirectory(directory)
         } catch { throw .system(path: path, operation: "removing", reason: error.reason) }
+        let loss: String =
+            isForRollback
+            ? "the bbolt checkpoint is no longer maintained and was removed, so a rollback to upstream etcd needs etcdutl migrate"
+            : "member/snap/db is no longer maintained and was removed. No data is lost, but scripts that look for the file will not find it"
         logger.error(
-            "the bbolt checkpoint is no longer maintained and was removed, so a rollback to upstream etcd needs etcdutl migrate. To get it back, "
-                + "fix the cause, and restart the member", ["reason": .string(endedBecause ?? ""), "path": .string(path)])
+            loss + ". To get it back, fix the cause, and restart the member", ["reason": .string(endedBecause ?? ""), "path": .string(path)])
     }
 }

@@ -28,7 +28,7 @@ extension DataReplacement {
                 snapshot: snapshot, name: founder.name, dataDirectory: staging(founder.name), walDirectory: nil,
                 founders: founders.ordered { $0.id < $1.id }, token: token, skipsHashCheck: skipsHashCheck, revisionBump: revisionBump,
                 marksCompacted: revisionBump > 0, logger: Logger(level: .error), chosenClusterID: clusterID)
-            restore.keepsBbolt = try RestoredCheckpoint.isWantedByDefault()
+            restore.bboltPurpose = try RestoredCheckpoint.purpose()
             try restore.run(from: source) { _, _ in }
         }
         source.findings.tell()

@@ -105,9 +105,9 @@ def parted(clusters):
     network.close()
 
 
-@pytest.fixture(scope="module")
-def engine():
-    """A Docker engine with the images that the compose files need."""
+@pytest.fixture(scope="session")
+def _shared_engine():
+    """One for each pytest process. Files that run at the same time cannot share an engine, because they publish the same ports."""
     try:
         engine = dockerengine.Engine()
     except dockerengine.Unavailable as reason:
@@ -118,3 +118,11 @@ def engine():
         yield engine
     finally:
         engine.close()
+
+
+@pytest.fixture(scope="module")
+def engine(_shared_engine):
+    """An empty Docker engine with the images that the compose files need."""
+    images = _shared_engine.images()
+    yield _shared_engine
+    _shared_engine.reset(images)

@@ -51,7 +51,8 @@ def client_environment(directory: pathlib.Path) -> dict[str, str]:
 
 
 class Engine:
-    def __init__(self):
+    def __init__(self, like: "Engine | None" = None):
+        """An engine that is started `like` a working one takes its flags, and needs no check."""
         if os.geteuid() != 0:
             raise Unavailable("only root can start a Docker engine")
         for program in ("dockerd", "docker", "unshare", "nsenter"):
@@ -67,12 +68,13 @@ class Engine:
         refusals = []
         enough = time.monotonic() + 90
         try:
-            for flags in VARIANTS:
+            for flags in [like.flags] if like else VARIANTS:
                 if time.monotonic() > enough:
                     break
                 try:
                     self._start(flags)
-                    self._check()
+                    if not like:
+                        self._check()
                     self.flags = flags
                     return
                 except Unavailable as reason:
@@ -193,6 +195,7 @@ class Engine:
     def build_official(self, tag) -> None:
         """Builds an image of the official etcd 3.5.16, which runs as root."""
         tree, programs = self.directory / "reference", ROOT / ".build/reference/bin"
+        shutil.rmtree(tree, ignore_errors=True)
         (tree / "usr/local/bin").mkdir(parents=True)
         for program in ("etcd", "etcdctl"):
             shutil.copy(programs / program, tree / "usr/local/bin")
@@ -207,6 +210,22 @@ class Engine:
         tree = self.directory / "names"
         self.do("sh", "docker/dns.sh", tree)
         self.docker("build", "--quiet", "--file", "docker/Dockerfile.dns.local", "--tag", "etcd-dns:latest", tree)
+
+    def empty(self) -> None:
+        """Removes all containers, volumes and networks."""
+        self.run("sh", "-c", "docker ps -aq | xargs -r docker rm --force; docker volume ls -q | xargs -r docker volume rm; docker network prune --force")
+
+    def images(self) -> dict[str, str]:
+        """The IDs of the images, by tag."""
+        return dict(line.split() for line in self.docker("images", "--filter=dangling=false", "--format={{.Repository}}:{{.Tag}} {{.ID}}").splitlines())
+
+    def reset(self, images: dict[str, str]) -> None:
+        """Leaves nothing but these tags. The layers of other images stay in the build cache."""
+        self.empty()
+        for tag, image in images.items():
+            self.docker("tag", image, tag)
+        for tag in self.images().keys() - images.keys():
+            self.docker("rmi", "--no-prune", tag)
 
     def reboot(self) -> None:
         """Ends the engine with all that runs in it, and starts it again with the same containers."""

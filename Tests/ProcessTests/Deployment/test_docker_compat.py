@@ -7,7 +7,6 @@ import subprocess
 
 import pytest
 
-import dockerengine
 from etcdtest import paths
 from etcdtest.waiting import until
 
@@ -18,17 +17,9 @@ ALLOW_NONE = {"ALLOW_NONE_AUTHENTICATION": "yes"}
 
 
 @pytest.fixture(scope="module")
-def engine():
-    try:
-        engine = dockerengine.Engine()
-    except dockerengine.Unavailable as reason:
-        pytest.skip(f"no Docker engine here: {reason}")
-    try:
-        engine.build(UNPRIVILEGED)
-        engine.build_compat(IMAGE)
-        yield engine
-    finally:
-        engine.close()
+def engine(engine):
+    engine.build_compat(IMAGE)
+    return engine
 
 
 class Project:

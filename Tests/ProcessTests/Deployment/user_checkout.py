@@ -1,7 +1,9 @@
 """A copy of the files that Compose and the make verbs read, in which a test types commands as a user does."""
 
 import contextlib
+import json
 import os
+import pathlib
 import shutil
 import signal
 import subprocess
@@ -39,6 +41,15 @@ class Checkout:
     def set(self, **settings):
         with open(self.folder / "compose/.env", "a") as file:
             file.writelines(f"{name}='{value}'\n" for name, value in settings.items())
+
+    def use_web_proxy(self):
+        """Makes Docker give every container a web proxy that reaches no member: a closed port on the container's loopback address."""
+        settings = json.loads(pathlib.Path(self.environment["DOCKER_CONFIG"], "config.json").read_text())
+        settings["proxies"] = {"default": {"httpProxy": "http://127.0.0.1:9", "httpsProxy": "http://127.0.0.1:9", "noProxy": "localhost"}}
+        folder = self.folder.parent / "docker-client"
+        folder.mkdir()
+        (folder / "config.json").write_text(json.dumps(settings))
+        self.environment["DOCKER_CONFIG"] = str(folder)
 
     def run(self, command, ctrl_c=None) -> subprocess.CompletedProcess:
         """Both outputs are in `stdout`. `ctrl_c` gets what has been printed so far, and says when to press it."""
@@ -87,5 +98,7 @@ class Checkout:
 
     def close(self):
         """Empties the test's own engine."""
-        everything = "docker ps -aq | xargs -r docker rm --force; docker volume ls -q | xargs -r docker volume rm; docker network prune --force"
-        self.run(everything if self.engine else "make down")
+        if self.engine:
+            self.engine.empty()
+        else:
+            self.run("make down")

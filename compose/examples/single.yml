@@ -1,5 +1,6 @@
 # One etcd member, for development and for an application's tests. Copy this file to compose.yaml in any folder, or include it.
 #
+#   echo ETCD_AUTO_COMPACTION_RETENTION=1h >> .env
 #   docker compose up --detach --wait
 #   docker compose exec etcd etcdctl put hello world
 #
@@ -10,11 +11,16 @@ services:
     restart: unless-stopped
     ports: ["127.0.0.1:${ETCD_PORT:-2379}:2379"]
     volumes: ["etcd:/etcd-data"]
+    logging: {driver: json-file, options: {max-size: 10m, max-file: "5"}}
     environment:
       ETCD_NAME: etcd
       ETCD_DATA_DIR: /etcd-data
       ETCD_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
       ETCD_ADVERTISE_CLIENT_URLS: http://etcd:2379
+      # How long old revisions are kept. Without a value in .env, they are kept until they fill the quota.
+      ETCD_AUTO_COMPACTION_RETENTION:
+      # A web proxy in Docker's settings cannot reach the containers.
+      NO_PROXY: "*"
       # The console, at http://127.0.0.1:2379/ui.
       ETCD_ENABLE_UI: "true"
       # Web pages in your browser may not send requests to the published port.
@@ -27,6 +33,19 @@ services:
     healthcheck:
       test: [CMD, etcd, healthcheck, --quorum]
       interval: 2s
+
+  # Runs only on demand. A restore checks the snapshot first, and keeps the old data. See docs/recover/compose-restore.md in etcd-swift.
+  #
+  #   back up:  docker compose exec etcd etcdctl snapshot save /tmp/backup.db && docker compose cp etcd:/tmp/backup.db backup.db
+  #   restore:  docker compose run --rm etcd-admin restore backup.db && docker compose up --detach --wait
+  etcd-admin:
+    image: etcd-swift:latest
+    profiles: [etcd-admin]
+    entrypoint: etcd-admin --founders etcd=http://localhost:2380 --endpoints etcd:2379 --data-dirs /members --no-wal-dir --owner 65532
+    environment: {NO_PROXY: "*"}
+    user: root
+    working_dir: /snapshots
+    volumes: ["${PWD:-.}:/snapshots:ro", "etcd:/members/etcd"]
 
 volumes:
   etcd:

@@ -57,6 +57,7 @@ enum RestoreCommand {
         let name = flags.text("name")
         // As in etcdutl, an empty directory name is replaced by this one.
         let directory = flags.text("data-dir").isEmpty ? name + ".etcd" : flags.text("data-dir")
+        if flags.text("data-dir").isEmpty { try ComposeRestore.checkDefault(directory) }
         let bump = flags.uint("bump-revision")
         // etcd's tool prints this sentence if either flag is given without the other.
         guard (bump > 0) == flags.bool("mark-compacted") else {

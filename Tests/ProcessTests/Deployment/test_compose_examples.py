@@ -7,18 +7,22 @@ import shutil
 
 import pytest
 
-from etcdtest import paths
+from etcdtest import paths, releases
 from etcdtest.waiting import until
+from test_compose_page import Reader
+from test_compose_project import only_long
 from test_connect_page import example
 from user_checkout import Checkout
 
 EXAMPLES = paths.ROOT / "compose/examples"
+PAGE = "docs/recover/compose-restore.md"
 
 
 @pytest.fixture
 def checkout(engine, tmp_path):
     with contextlib.closing(Checkout(tmp_path / "etcd-swift", engine)) as checkout:
         checkout.environment |= {"ETCDCTL_COMMAND_TIMEOUT": "60s", "ETCDCTL_DIAL_TIMEOUT": "60s"}
+        checkout.use_web_proxy()
         yield checkout
 
 
@@ -34,18 +38,31 @@ def test_a_file_is_self_contained_and_takes_only_names_that_begin_with_etcd(chec
     text = copy(name, checkout).read_text()
     assert not re.search(r"(?m)^ *(extends|include):|:\+", text)
     (checkout.folder / ".env").write_text("ETCD_NAME=m1\nMACHINE_IP=10.0.0.1\nETCD_INITIAL_CLUSTER=m1=http://10.0.0.1:2380\n")
-    project = json.loads(checkout.do("docker compose config --format json"))
+    project = json.loads(checkout.do("docker compose --profile '*' config --format json"))
     assert all(name.startswith("etcd") for name in [*project["services"], *project["volumes"]])
+    assert all(service["logging"]["options"]["max-size"] for name, service in project["services"].items() if name != "etcd-admin")
+    member = "etcd0" if name == "cluster.yml" else "etcd"
+    assert not project["services"][member]["environment"].get("ETCD_AUTO_COMPACTION_RETENTION")
+    setting = re.search(r"ETCD_AUTO_COMPACTION_RETENTION=\w+", text)[0]
+    project = json.loads(checkout.do(f"echo {setting} >> .env && docker compose config --format json"))
+    assert project["services"][member]["environment"]["ETCD_AUTO_COMPACTION_RETENTION"] == "1h"
 
 
 @pytest.mark.bounded(600)
 def test_one_member_keeps_its_data_and_takes_a_password(checkout):
     copy("single.yml", checkout)
-    checkout.do("docker compose up --detach --wait && etcdctl put hello world && docker compose down")
+    checkout.do("docker compose up --detach --wait && etcdctl put hello world")
+    checkout.do("docker compose exec etcd etcdctl doctor --observe 500ms --ignore slow-disk && docker compose down")
     (checkout.folder / ".env").write_text("ETCD_ROOT_PASSWORD='pa$s word'\n")
     checkout.do("docker compose up --detach --wait")
     assert "user name is empty" in checkout.refused("etcdctl get hello")
     assert checkout.do("docker compose exec etcd etcdctl get hello 2>/dev/null") == "hello\nworld\n"
+    reader = Reader(checkout, PAGE)
+    reader.follow("Back up a single member")
+    reader.etcdctl("put hello later", "etcd")
+    assert "run --rm etcd-admin restore" in checkout.refused("docker compose exec etcd etcdutl snapshot restore /tmp/backup.db")
+    reader.follow("Restore a single member")
+    assert reader.etcdctl("get hello", "etcd") == "hello\nworld\n"
 
 
 @pytest.mark.bounded(900)
@@ -86,3 +103,45 @@ def test_a_mistyped_setting_of_the_cluster_fails_up(checkout):
 def test_an_application_includes_the_cluster_as_the_manual_shows(checkout, tmp_path):
     (tmp_path / "compose.yaml").write_text("name: app\n" + example("yaml"))
     assert "OK" in checkout.do("cd .. && docker compose up --exit-code-from app --attach app")
+
+
+@only_long
+@pytest.mark.bounded(1800)
+@pytest.mark.parametrize("name", ["single.yml", "cluster.yml"])
+def test_a_deployment_of_an_earlier_release_is_backed_up_and_restored(checkout, name):
+    """The cluster has a password, a promoted learner and a replaced member."""
+    file, reader, is_cluster = copy(name, checkout), Reader(checkout, PAGE), name == "cluster.yml"
+    subject = "the cluster" if is_cluster else "a single member"
+
+    def assert_state(value, voters=4):
+        assert reader.etcdctl("get hello", "etcd") == f"hello\n{value}\n"
+        until(lambda: len(re.findall(r", started, .*false", reader.etcdctl("member list", "etcd"))) == (voters if is_cluster else 1), checkout.logs)
+
+    (checkout.folder / ".env").write_text("ETCD_ROOT_PASSWORD='pa$s word'\n")
+    checkout.do(f"git -C {paths.ROOT} show {releases.COMMITS['compose-examples']}:compose/examples/{name} > compose.yaml")
+    # Without the web proxy, which that file does not bypass.
+    checkout.do(f"DOCKER_CONFIG={checkout.engine.environment['DOCKER_CONFIG']} docker compose up --detach --wait")
+    checkout.do("etcdctl --user 'root:pa$s word' put hello world")
+    shutil.copy(EXAMPLES / name, file)
+    checkout.do("docker compose up --detach --wait")
+    if is_cluster:
+        checkout.do("docker compose run --rm etcd-admin add-learner etcd3 && docker compose run --rm etcd-admin promote etcd3")
+        assert "; 4 members examined" in checkout.run("docker compose exec etcd etcdctl doctor --observe 1s").stdout
+    reader.follow(f"Back up {subject}")
+    reader.etcdctl("put hello later", "etcd")
+    if is_cluster:
+        checkout.do("docker compose rm --stop --force etcd1 && docker volume rm shop_etcd1")
+        reader.follow("Restore one member of the cluster")
+        assert reader.etcdctl("get hello", "etcd1") == "hello\nlater\n"
+    checkout.refused("head -c -1000 backup.db > cut.db && docker compose run --rm etcd-admin restore cut.db")
+    assert_state("later")
+    reader.follow(f"Restore {subject}")
+    assert_state("world")
+    reader.follow("Undo a restore")
+    assert_state("later")
+    checkout.do("docker compose down")
+    checkout.do(re.search(r"# +restore: +(.*)", file.read_text())[1])
+    assert_state("world")
+    checkout.do("docker compose down --volumes")
+    reader.follow(f"Restore {subject}")
+    assert_state("world", voters=3)

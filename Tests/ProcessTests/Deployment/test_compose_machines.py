@@ -2,6 +2,7 @@
 
 import concurrent.futures
 import contextlib
+import dataclasses
 import shutil
 import subprocess
 
@@ -11,16 +12,19 @@ import dockerengine
 import manual
 from etcdtest import paths
 from etcdtest.waiting import until
+from test_compose_project import only_long
 from user_checkout import Checkout
 
 PAGE = "compose-machines.md"
 NAMES = ["m1", "m2", "m3"]
 # The headings whose commands the tests below run.
-SECTIONS = ["name-the-members", "start-the-members", "move-a-cluster-from-one-machine", "restore-a-snapshot", "replace-or-add-a-machine", "add-tls"]
+SECTIONS = [
+    "name-the-members", "start-the-members", "move-a-cluster-from-one-machine", "restore-a-snapshot", "replace-or-add-a-machine", "add-tls",
+    "back-up", "schedule-backups", "undo-a-restore", "restore-one-member", "a-majority-is-lost", "renew-certificates"]
 
 
-def further_engine():
-    engine = dockerengine.Engine()
+def further_engine(first):
+    engine = dockerengine.Engine(like=first)
     try:
         engine.build("etcd-swift:latest")
     except BaseException:
@@ -33,7 +37,7 @@ def further_engine():
 def engines(engine):
     with contextlib.ExitStack() as stack:
         with concurrent.futures.ThreadPoolExecutor() as pool:
-            starts = [pool.submit(further_engine) for _ in NAMES[1:]]
+            starts = [pool.submit(further_engine, engine) for _ in NAMES[1:]]
         started = [stack.enter_context(contextlib.closing(start.result())) for start in starts if not start.exception()]
         assert len(started) == len(starts), [start.exception() for start in starts]
         # The bridge has its own namespace, because an engine's firewall rules would drop the frames that it forwards.
@@ -59,20 +63,28 @@ def machines(engines, tmp_path):
             found[name].folder = tmp_path / name / "etcd-member"
             found[name].folder.mkdir()
             shutil.copy(paths.ROOT / "compose/examples/machine.yml", found[name].folder / "compose.yaml")
+            found[name].use_web_proxy()
         yield found
 
 
-def follow(machines, *sections):
+def follow(machines, *sections, edit=str):
+    """`edit` adapts the text of a command and of its output, as a reader with other machines would."""
     def is_done(command, machine):
         return command.accepts(machine.do(f"{{ {command.text}\n}} 2> ../errors.txt || {{ cat ../errors.txt; false; }}"))
 
     for section in sections:
-        for command in manual.procedures()[f"{PAGE}#{section}"]:
+        for written in manual.procedures()[f"{PAGE}#{section}"]:
+            command = dataclasses.replace(written, text=edit(written.text), shown=edit(written.shown))
             for machine in map(machines.get, command.machines):
                 if manual.REPEATABLE.search(command.text):
                     until(lambda command=command, machine=machine: is_done(command, machine), machine.logs, pause=1)
                 else:
                     assert is_done(command, machine), command.text
+
+
+def spread_backup(machines):
+    for name in NAMES[1:]:
+        shutil.copy(machines["m1"].folder / "backup.db", machines[name].folder)
 
 
 def read(machine, key):
@@ -84,9 +96,8 @@ def test_a_cluster_moves_from_one_machine_to_three_and_survives_the_loss_of_one(
     first = machines["m1"]
     first.do("cd ../etcd-swift && docker compose up --detach --wait && etcdctl put moved yes")
     follow(machines, "name-the-members", "move-a-cluster-from-one-machine")
-    for name in NAMES[1:]:
-        shutil.copy(first.folder / "backup.db", machines[name].folder)
-    follow(machines, "restore-a-snapshot", "start-the-members")
+    spread_backup(machines)
+    follow(machines, "restore-a-snapshot")
     assert [read(machine, "moved") for machine in machines.values()] == ["yes"] * 3
     follow(machines, "replace-or-add-a-machine")
     first.do("docker compose kill")
@@ -106,3 +117,74 @@ def test_a_new_cluster_starts_with_tls_and_a_password(machines, tmp_path):
     follow(machines, "add-tls", "start-the-members")
     assert read(machines["m3"], "hello") == "world"
     machines["m1"].refused("etcdctl --endpoints https://10.0.0.2:2379 --cacert certificates/ca.pem --command-timeout 1s get hello")
+
+
+def with_m4(text):
+    return text.replace("m3", "m4").replace("10.0.0.3", "10.0.0.4")
+
+
+@only_long
+@pytest.mark.bounded(2400)
+@pytest.mark.parametrize("scheme", ["http", "https"])
+def test_a_cluster_with_a_password_and_a_replaced_machine_is_backed_up_and_restored(machines, tmp_path, scheme):
+    """The third engine plays m3, and then its replacement m4."""
+    first, second, third = machines.values()
+
+    def issue_certificates(folder):
+        first.do(f"etcdutl certificates --dir {tmp_path}/issued --hosts 10.0.0.1,10.0.0.2,10.0.0.3,10.0.0.4,127.0.0.1 --clients root m1 m2 m3 m4")
+        for machine in machines.values():
+            shutil.copytree(tmp_path / "issued", machine.folder / folder, ignore=shutil.ignore_patterns("ca-key.pem"))
+
+    def put(value):
+        until(lambda: first.do(f"docker compose exec etcd etcdctl put hello {value}"), first.logs, pause=1)
+
+    def assert_all_have(value):
+        assert [read(machine, "hello") for machine in machines.values()] == [value] * 3
+        listed = first.do("docker compose exec etcd etcdctl member list 2>/dev/null").splitlines()
+        assert sorted(line.split(", ")[2] for line in listed if line.endswith("false")) == ["m1", "m2", "m4"]
+
+    follow(machines, "name-the-members")
+    for machine in machines.values():
+        machine.do("""printf '%s\\n' "ETCD_ROOT_PASSWORD='pa\\$s word'" ETCD_BCRYPT_COST=4 >> .env""")
+    if scheme == "https":
+        issue_certificates("certificates")
+        follow(machines, "add-tls", edit=lambda text: text.replace("m3", "m3,m4"))
+    follow(machines, "start-the-members")
+    third.do("ip address replace 10.0.0.4/24 dev lan && sed -i 's/NAME=m3/NAME=m4/; s/IP=10.0.0.3/IP=10.0.0.4/; s|/m3|/m4|' .env")
+    follow(machines, "replace-or-add-a-machine", edit=lambda text: text if "remove" in text else with_m4(text).replace("http:", f"{scheme}:"))
+    follow(machines, "back-up", "schedule-backups")
+    put("later")
+
+    (first.folder / "backup.db").rename(tmp_path / "intact.db")
+    for machine in machines.values():
+        (machine.folder / "backup.db").write_bytes((tmp_path / "intact.db").read_bytes()[:-1000])
+    with pytest.raises(AssertionError, match="snapshot restore"):
+        follow(machines, "restore-a-snapshot", edit=with_m4)
+    assert_all_have("later")
+
+    shutil.copy(tmp_path / "intact.db", first.folder / "backup.db")
+    spread_backup(machines)
+    follow(machines, "restore-a-snapshot", edit=with_m4)
+    assert_all_have("world")
+    follow(machines, "undo-a-restore")
+    assert_all_have("later")
+    follow(machines, "restore-one-member", edit=with_m4)
+    assert_all_have("later")
+    third.do("docker compose down --volumes")
+    follow(machines, "restore-one-member", edit=with_m4)
+    assert_all_have("later")
+
+    put("last")
+    for machine in (second, third):
+        machine.do("docker compose kill && docker compose down --volumes")
+    follow(machines, "a-majority-is-lost")
+    spread_backup(machines)
+    follow(machines, "restore-a-snapshot", edit=lambda text: with_m4(text).replace("restore-1", "restore-2"))
+    assert_all_have("last")
+
+    if scheme == "https":
+        first.do(f"rm {tmp_path}/issued/{{m,root}}*")
+        issue_certificates("renewed")
+        follow(machines, "renew-certificates")
+        renewed = (tmp_path / "issued/m1.pem").read_text().strip()
+        until(lambda: renewed in first.run("openssl s_client -connect 10.0.0.1:2379").stdout, first.logs, pause=1)

@@ -11,7 +11,8 @@ from user_checkout import Checkout
 
 
 class Reader:
-    def __init__(self, checkout):
+    def __init__(self, checkout, page="docs/start/compose.md"):
+        self.page = page
         self.checkout = checkout
 
     def standard_output(self, command):
@@ -19,7 +20,7 @@ class Reader:
 
     def follow(self, *headings):
         for heading in headings:
-            follow(self.standard_output, "docs/start/compose.md", heading)
+            follow(self.standard_output, self.page, heading)
 
     def etcdctl(self, words, service="etcd0"):
         return until(lambda: [self.standard_output(f"docker compose exec {service} etcdctl {words}")], self.checkout.logs, pause=0.5)[0]

@@ -55,13 +55,14 @@ enum LearnerCommands {
         let list: Etcdserverpb.MemberListResponse = try admin.patiently("ask for the members") { client throws(ClientError) in try client.memberList()
         }
         guard list.find(member)?.id != owner.member.rawValue || list.header?.clusterID != owner.cluster.rawValue else { return }
+        let isCopiedFile: Bool = ComposeEnvironment().map { $0.command != nil && $0.adminCommand == nil } ?? false
         throw ExitError(
             ExitError.Status.error,
             """
             \(member.name) has the data of member \(GoText.hex(owner.member.rawValue)), which is of an earlier cluster or was removed, and cannot join \
             with it. Nothing was changed.
             `restore-member \(member.name)` stops it, keeps that data aside, and adds it to this cluster. With Docker Compose:
-                docker compose run --rm admin restore-member \(member.name)
+                docker compose run --rm \(isCopiedFile ? "etcd-admin" : "admin") restore-member \(member.name)
                 docker compose up --detach \(member.name)
             """)
     }

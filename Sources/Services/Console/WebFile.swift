@@ -1,5 +1,6 @@
 import CConsoleFiles
 import CEtcdSystem
+import CommandLine
 import EtcdBase
 import EtcdHTTP
 import Synchronization
@@ -61,25 +62,9 @@ final class WebFile: Sendable {
         }
     }
 
-    /// Nil if that fails, or saves nothing.
+    /// Nil if that saves nothing.
     private static func gzip(_ plain: [UInt8]) -> Bytes? {
-        var stream = unsafe z_stream()
-        // 15 bits of window, and 16: with a gzip header.
-        let size = unsafe Int32(MemoryLayout<z_stream>.size)
-        guard unsafe deflateInit2_(&stream, 6, Z_DEFLATED, 15 + 16, 8, Z_DEFAULT_STRATEGY, ZLIB_VERSION, size) == Z_OK else { return nil }
-        defer { unsafe deflateEnd(&stream) }
-        var out = ByteBuffer()
-        var result = Z_OK
-        unsafe plain.withUnsafeBufferPointer { source in
-            unsafe stream.next_in = UnsafeMutablePointer(mutating: source.baseAddress)
-            unsafe stream.avail_in = UInt32(source.count)
-            unsafe out.appendUninitialized(source.count) { room in
-                unsafe stream.next_out = room.baseAddress?.assumingMemoryBound(to: UInt8.self)
-                unsafe stream.avail_out = UInt32(source.count)
-                unsafe result = deflate(&stream, Z_FINISH)
-                return unsafe source.count - Int(stream.avail_out)
-            }
-        }
-        return result == Z_STREAM_END ? Bytes(copying: out.span) : nil
+        let compressed: [UInt8] = Gzip.compress(plain)
+        return compressed.count < plain.count ? Bytes(compressed) : nil
     }
 }

@@ -221,7 +221,7 @@ soak: release ## check memory and latency under lasting load
 
 ##@ Release
 
-release: ## build all programs, static and stripped, in .build/dist
+release: ## build all programs, optimized and static, in .build/dist
 	@Sources/Scripts/setup.sh packages
 	@Sources/Scripts/release.sh
 

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Builds static executables and writes them, stripped, to .build/dist: all that are shipped, or those that are named. The build has
+# Builds static executables and writes them to .build/dist: all programs and the tests' crash-probe, or those that are named. The build has
 # its own folder, because its flags differ from those of `swift build`, and each would rebuild everything after the other.
 # BUILD_FLAGS holds more flags for `swift build`.
 # With RELEASE_FOR=amd64 or arm64 they are those of a release, with Debian trixie's libraries in place of this machine's, in .build/dist-ARCH.
@@ -24,7 +24,7 @@ fold="-Xlinker --icf=all"
 libraries="-Xlinker -lzstd -Xlinker -lz"
 shipped=$(sed -n '/^let executables/,/^]/s/^ *(\{0,1\}"\([a-z-]*\)",.*/\1/p' Package.swift | grep -v '^wire-generator$')
 # The suite comes first: it has nearly all modules, so no processor waits for the last module of a smaller program.
-shipped="etcd-suite $(echo "$shipped" | grep -vx etcd-suite)"
+shipped="etcd-suite $(echo "$shipped" | grep -vx etcd-suite) crash-probe"
 if [ $# -gt 0 ]; then shipped=$*; fi
 
 # Release.commit is this text until it is overwritten. A copy of the sources that is no clone may name its commit in COMMIT.
@@ -42,6 +42,17 @@ name_commit() {
     done
 }
 
+# Replaces the linker's build ID, which depends on the checkout's path, with the SHA-1 of the finished file.
+# set_build_id FILE
+set_build_id() {
+    note=$(readelf --sections --wide "$1" | sed -n 's/.* \.note\.gnu\.build-id *NOTE *[0-9a-f]* \([0-9a-f]*\) .*/\1/p')
+    # The ID follows the note's header and name.
+    offset=$((0x$note + 16))
+    dd if=/dev/zero of="$1" bs=1 count=20 seek=$offset conv=notrunc status=none
+    hash=$(sha1sum <"$1" | cut -c1-40 | tr a-f A-F)
+    printf %s "$hash" | basenc --base16 --decode | dd of="$1" bs=1 seek=$offset conv=notrunc status=none
+}
+
 [ -d "$scratch" ] || echo "release: the first build takes about 15 minutes on two cores, and less on more"
 mkdir -p "$dist"
 for name in $shipped; do
@@ -52,10 +63,12 @@ for name in $shipped; do
     map=
     if [ "$name" = etcd-suite ]; then map="-Xlinker -Map=$scratch/etcd-suite.map"; fi
     # shellcheck disable=SC2086
-    sh Sources/Scripts/build.sh "$name${target:+-$target}" -c release --scratch-path "$scratch" --static-swift-stdlib -Xswiftc -static-executable $order $fold $libraries $map ${BUILD_FLAGS:-} --product "$name"
-    # The file is replaced in one step, so that a running member keeps the old one. The two hashes depend on the checkout's path.
-    $strip -R .swift_modhash -R .note.gnu.build-id -o "$dist/.$name.new" "$built"
+    sh Sources/Scripts/build.sh "$name${target:+-$target}" -c release --scratch-path "$scratch" --static-swift-stdlib -Xswiftc -static-executable $order $fold $libraries -Xlinker --build-id=sha1 $map ${BUILD_FLAGS:-} --product "$name"
+    # The file is replaced in one step, so that a running member keeps the old one. The modules' hashes depend on the checkout's path.
+    sh Sources/Scripts/function-names.sh "$built" "$dist/.$name.new"
+    $strip --strip-debug -R .swift_modhash "$dist/.$name.new"
     [ -z "$commit" ] || name_commit "$dist/.$name.new"
+    set_build_id "$dist/.$name.new"
     mv "$dist/.$name.new" "$dist/$name"
     if readelf --dynamic "$dist/$name" | grep NEEDED >&2; then
         echo "release: $name is not static: it needs these libraries" >&2

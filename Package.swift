@@ -23,7 +23,7 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
     (3, "Storage", ["EtcdBase", "EtcdWire", "CLMDB", "CEtcdOpenSSL", "CEtcdSystem"]),
     (3, "EtcdCoordination", ["EtcdBase", "EtcdWire"]),
     (3, "EtcdHTTP", ["EtcdBase", "EtcdPlatform", "CEtcdNGHTTP2", "CEtcdSystem"]),
-    (3, "CommandLine", ["EtcdBase", "EtcdPlatform", "CEtcdSystem", "CYAML"]),
+    (3, "CommandLine", ["EtcdBase", "EtcdPlatform", "CEtcdSystem", "CYAML", "CStacks"]),
     (3, "Archives", ["EtcdBase", "EtcdPlatform", "CZstd", "CEtcdOpenSSL", "CEtcdSystem"]),
     (4, "Kubernetes", ["EtcdBase", "EtcdWire", "CommandLine"]),
     (4, "Exports", ["EtcdBase", "CommandLine"]),
@@ -37,7 +37,7 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
     (4, "EtcdClientCore", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdCoordination", "EtcdHTTP"]),
     (4, "Gateway", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP"]),
     (4, "MemberFlags", ["EtcdBase", "EtcdPlatform", "CommandLine", "CEtcdSystem"]),
-    (4, "Service", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "CEtcdOpenSSL", "CEtcdSystem"]),
+    (4, "Service", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "CEtcdOpenSSL", "CEtcdSystem", "CStacks"]),
     (4, "GoTemplate", ["EtcdBase", "CommandLine"]),
     (5, "Etcd", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "EtcdClientCore"]),
     (5, "ConfdTemplates", ["EtcdBase", "EtcdPlatform", "GoRegexp", "OpenPGP", "CommandLine", "GoTemplate", "CEtcdOpenSSL", "CEtcdSystem"]),
@@ -79,7 +79,7 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdCoordination", "EtcdHTTP", "CommandLine", "MVCC", "Cluster", "Auth",
             "StoreV2", "DataFiles", "Gateway", "MemberFlags", "Service", "Replica", "APIV2", "Discovery", "Peer", "MemberPages", "Console",
-            "Pods", "CEtcdSystem",
+            "Pods", "CEtcdSystem", "CStacks",
         ]
     ),
     (
@@ -133,15 +133,15 @@ let sourceFolders: [String: [String]] = [
 ]
 
 let executables: [(name: String, dependencies: [String])] = [
-    ("etcd", ["EtcdPlatform", "Member", "Proxy"]),
-    ("etcdctl", ["EtcdctlCommands"]),
-    ("etcdutl", ["EtcdutlCommands"]),
-    ("etcd-admin", ["EtcdctlCommands"]),
-    ("etcd-discovery", ["EtcdPlatform", "DiscoveryService"]),
-    ("etcd-backup", ["EtcdPlatform", "BackupService"]),
-    ("etcd-proxy", ["EtcdPlatform", "Proxy"]),
-    ("etcd-confd", ["EtcdPlatform", "Confd"]),
-    ("etcd-metad", ["EtcdPlatform", "Metad"]),
+    ("etcd", ["EtcdPlatform", "CommandLine", "Member", "Proxy"]),
+    ("etcdctl", ["CommandLine", "EtcdctlCommands"]),
+    ("etcdutl", ["CommandLine", "EtcdutlCommands"]),
+    ("etcd-admin", ["CommandLine", "EtcdctlCommands"]),
+    ("etcd-discovery", ["EtcdPlatform", "CommandLine", "DiscoveryService"]),
+    ("etcd-backup", ["EtcdPlatform", "CommandLine", "BackupService"]),
+    ("etcd-proxy", ["EtcdPlatform", "CommandLine", "Proxy"]),
+    ("etcd-confd", ["EtcdPlatform", "CommandLine", "Confd"]),
+    ("etcd-metad", ["EtcdPlatform", "CommandLine", "Metad"]),
     // All of these in one file, for the container image.
     (
         "etcd-suite",
@@ -259,6 +259,14 @@ let consoleFiles = Target.target(name: "CConsoleFiles", path: "Sources/CLibrarie
 // RE2 has only a C++ interface. This gives it one in C.
 let re2 = Target.target(name: "CRE2", path: "Sources/CLibraries/CRE2", linkerSettings: [.linkedLibrary("re2")])
 
+// Crash reports and profiles. The linker sends the calls of these functions to their wrappers in that module, which give the reasons.
+let wrappedFunctions: [String] = [
+    "pthread_create", "fsync", "fdatasync", "__register_frame_info", "__deregister_frame_info", "_swift_stdlib_reportFatalError",
+    "_swift_stdlib_reportFatalErrorInFile",
+]
+let stacksLinking: [LinkerSetting] = [.linkedLibrary("backtrace"), .unsafeFlags(wrappedFunctions.flatMap { ["-Xlinker", "--wrap=\($0)"] })]
+let stacks = Target.target(name: "CStacks", path: "Sources/CLibraries/CStacks", linkerSettings: stacksLinking)
+
 // The module maps in `Sources/CLibraries`, and the libraries that each one needs. SwiftPM passes each library to the linker once.
 // A `link` line in a module map would pass it again for every object file.
 let linkedLibraries: [String: [String]] = [
@@ -283,12 +291,15 @@ let executableTargets: [Target] = executables.map { executable in
         path: "Sources/Executables/\(executable.name)", exclude: excluded[executable.name] ?? [], swiftSettings: settings)
 }
 
-// What tests share, and programs for measuring and probing the transport alone; not shipped.
+// What tests share, programs for measuring and probing the transport alone, and a program that crashes; not shipped.
 let supportTargets: [Target] = [
     .target(
         name: "TestSupport", dependencies: ["EtcdBase", "EtcdPlatform", "CEtcdSystem"], path: "Tests/Support/TestSupport", swiftSettings: settings),
     .executableTarget(
         name: "transport-echo", dependencies: ["EtcdBase", "EtcdPlatform", "EtcdHTTP", "CEtcdSystem"], path: "Tests/Benchmark/TransportEcho",
+        swiftSettings: settings),
+    .executableTarget(
+        name: "crash-probe", dependencies: ["EtcdBase", "EtcdPlatform", "CommandLine", "CEtcdSystem"], path: "Tests/Support/CrashProbe",
         swiftSettings: settings),
     .executableTarget(
         name: "store-bench", dependencies: ["EtcdBase", "EtcdWire", "Storage", "MVCC", "StoreV2", "CEtcdSystem"], path: "Tests/Benchmark/StoreBench",
@@ -309,7 +320,7 @@ let testTargets: [Target] = tests.map { test in
 
 let developmentTargets: [Target] = hasTests ? supportTargets + testTargets : []
 
-let allTargets: [Target] = [systemLibraries, [consoleFiles, re2], moduleTargets, executableTargets, developmentTargets].flatMap { $0 }
+let allTargets: [Target] = [systemLibraries, [consoleFiles, re2, stacks], moduleTargets, executableTargets, developmentTargets].flatMap { $0 }
 
 /// The target with this name, and all targets that it imports directly or indirectly.
 func targets(neededBy root: String, among all: [Target]) -> [Target] {

@@ -1,3 +1,5 @@
+import CommandLine
 import EtcdctlCommands
 
-AdminProgram.run(Array(CommandLine.arguments.dropFirst()))
+CrashReport.install()
+AdminProgram.run(Array(Swift.CommandLine.arguments.dropFirst()))

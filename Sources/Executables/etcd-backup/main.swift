@@ -1,5 +1,7 @@
 import BackupService
+import CommandLine
 import EtcdPlatform
 
+CrashReport.install()
 Signals.block()
-BackupProgram.run(Array(CommandLine.arguments.dropFirst()))
+BackupProgram.run(Array(Swift.CommandLine.arguments.dropFirst()))

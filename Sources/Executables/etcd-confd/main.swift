@@ -1,5 +1,7 @@
+import CommandLine
 import Confd
 import EtcdPlatform
 
+CrashReport.install()
 Signals.block()
-ConfdProgram.run(Array(CommandLine.arguments.dropFirst()), calledAs: CommandLine.arguments.first ?? "")
+ConfdProgram.run(Array(Swift.CommandLine.arguments.dropFirst()), calledAs: Swift.CommandLine.arguments.first ?? "")

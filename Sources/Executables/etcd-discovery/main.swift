@@ -1,5 +1,7 @@
+import CommandLine
 import DiscoveryService
 import EtcdPlatform
 
+CrashReport.install()
 Signals.block()
-DiscoveryProgram.run(Array(CommandLine.arguments.dropFirst()))
+DiscoveryProgram.run(Array(Swift.CommandLine.arguments.dropFirst()))

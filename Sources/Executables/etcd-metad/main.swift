@@ -1,5 +1,7 @@
+import CommandLine
 import EtcdPlatform
 import Metad
 
+CrashReport.install()
 Signals.block()
-MetadProgram.run(Array(CommandLine.arguments.dropFirst()))
+MetadProgram.run(Array(Swift.CommandLine.arguments.dropFirst()))

@@ -1,5 +1,7 @@
+import CommandLine
 import EtcdPlatform
 import Proxy
 
+CrashReport.install()
 Signals.block()
-ProxyProgram.run(Array(CommandLine.arguments.dropFirst()))
+ProxyProgram.run(Array(Swift.CommandLine.arguments.dropFirst()))

@@ -1,1 +1,4 @@
-SuiteProgram.run(CommandLine.arguments)
+import CommandLine
+
+CrashReport.install()
+SuiteProgram.run(Swift.CommandLine.arguments)

@@ -1,6 +1,8 @@
+import CommandLine
 import EtcdPlatform
 import Member
 import Proxy
 
+CrashReport.install()
 Signals.block()
-EtcdProgram.run(Array(CommandLine.arguments.dropFirst()), commands: ProxyProgram.commandsOfEtcd, proxy: ProxyProgram.serveAsEtcd)
+EtcdProgram.run(Array(Swift.CommandLine.arguments.dropFirst()), commands: ProxyProgram.commandsOfEtcd, proxy: ProxyProgram.serveAsEtcd)

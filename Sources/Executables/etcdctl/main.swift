@@ -1,3 +1,5 @@
+import CommandLine
 import EtcdctlCommands
 
-EtcdctlProgram.run(Array(CommandLine.arguments.dropFirst()))
+CrashReport.install()
+EtcdctlProgram.run(Array(Swift.CommandLine.arguments.dropFirst()))

@@ -1,3 +1,5 @@
+import CommandLine
 import EtcdutlCommands
 
-EtcdutlProgram.run(Array(CommandLine.arguments.dropFirst()))
+CrashReport.install()
+EtcdutlProgram.run(Array(Swift.CommandLine.arguments.dropFirst()))

@@ -61,9 +61,9 @@ def test_the_code_has_no_call_that_the_unit_forbids():
     of_chart = {build / "Pods.build/PodPreparation.swift.o"}
     own = imported(objects - of_admin - of_confd - of_chart) | (imported(of_admin) - {"lchown"}) | (imported(of_confd) - {"fchown"})
     own |= imported(of_chart) - {"chown"}
-    by_number = {name for file in sources.glob("CLibraries/*/*.h") for name in re.findall(r"\bSYS_(\w+)", file.read_text())}
+    by_number = {name for file in sources.glob("CLibraries/*/*.[ch]") for name in re.findall(r"\bSYS_(\w+)", file.read_text())}
     linked = manifest.linked_libraries()
-    archives = [subprocess.check_output(["clang", f"-print-file-name=lib{name}.a"], text=True).strip() for name in linked | {"re2"}]
+    archives = [subprocess.check_output(["clang", f"-print-file-name=lib{name}.a"], text=True).strip() for name in linked | {"re2", "backtrace"}]
     runtime = pathlib.Path(shutil.which("swiftc")).resolve().parents[1] / "lib/swift_static/linux"
     libraries = imported([*archives, runtime / "libswiftCore.a", runtime / "libswift_Concurrency.a"])
     assert "fdatasync" in own and "futex" in by_number and "msync" in libraries

@@ -88,6 +88,7 @@ package struct Replica: ~Copyable {
     var published = PublishedCluster()
     var counted = ReplicaCounters()
     var meter: RequestMeter
+    package let position: ReplicaPosition = .init()
     /// What is stored below which prefixes, and who uses them.
     var usage: UsageTracking
 
@@ -288,6 +289,7 @@ package struct Replica: ~Copyable {
         effects.lateHeartbeat = lateHeartbeat.take()
         try? takeTurns(into: &effects)
         turn.weight = 0
+        notePosition()
         // Whatever this turn has made may come from the damaged data: answers, entries, messages, rows.
         if state.store.backend.isDamaged { effects.fatal = state.store.backend.fault?.reasonToEnd }
         precondition(state.applied <= raft.committed, "only committed entries may be applied")

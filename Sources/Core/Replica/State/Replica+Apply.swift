@@ -18,10 +18,13 @@ extension Replica {
             }
         #endif
         meter.begin()
+        notePosition()
         let firstChange = state.changes.changes.count
         var index = output.firstToApply
         while index <= output.lastToApply {
             let entry = raft.entry(at: index)
+            position.beginApplying(entry)
+            defer { position.endApplying(applied: state.applied) }
             switch entry.kind {
             case .normal: applyRequest(entry, into: &effects)
             case .configurationChange, .configurationChangeV2: applyConfigurationChange(entry, into: &effects)
@@ -54,7 +57,11 @@ extension Replica {
             }
             return
         }
-        guard let request = CommittedRequest(decoding: data) else { return applyV2(data, of: entry, into: &effects) }
+        guard let request = CommittedRequest(decoding: data) else {
+            position.noteRequest(.v2)
+            return applyV2(data, of: entry, into: &effects)
+        }
+        position.noteRequest(request.kind)
         if request.kind == .v2 { return applyV2(data.subscripted(request.body), of: entry, into: &effects) }
         if request.isAmbiguous(in: data) { noteAmbiguousEntry(at: entry.index) }
         let call = CallOutcomes.id(in: data)

@@ -72,6 +72,8 @@ struct ReplicaDriver: ~Copyable {
         memberID: MemberID, departure: Departure, onReady: @escaping @Sendable () -> Void, onRemoved: @escaping @Sendable () -> Void,
         onSiteMemory: @escaping @Sendable (Sitepb.Memory) -> Bool, onFatal: @escaping @Sendable (String) -> Void
     ) {
+        replica.notePosition()
+        CrashReport.include(replica.position)
         self.replica = replica
         self.log = log
         self.background = background

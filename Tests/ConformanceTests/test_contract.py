@@ -28,7 +28,7 @@ PLACES = {
 @pytest.fixture(scope="module")
 def member():
     metrics = f"http://127.0.0.1:{free_port()}"
-    with Server(paths.OURS, flags=["--listen-metrics-urls", metrics]).start() as server:
+    with Server(paths.OURS, flags=["--enable-pprof", "--listen-metrics-urls", metrics]).start() as server:
         server.metrics_url = metrics
         yield server
 

@@ -174,7 +174,8 @@ package final class Member {
                 .map(SiteRules(cors: flags.givenOrigins, hostWhitelist: flags.givenHosts, ownNames: flags.knownHostNames).applied))
         gateway.logsInByCertificate = flags.logsInJSONByCertificate
         let pages = MemberRoutes(
-            metrics: metrics, shared: status, settingsV2: flags.enableV2 ? (clusterID, flags.name) : nil, pod: pod, inbox: replicaInbox)
+            metrics: metrics, shared: status, settingsV2: flags.enableV2 ? (clusterID, flags.name) : nil, pod: pod, inbox: replicaInbox,
+            servesProfiles: flags.enablePprof || flags.log.level == .debug)
         var clients: [ClientLoop] = []
         // Each turn of a loop asks all its servers whether there is something to do: none is made without a listener.
         for index in 0..<count + (flags.listenMetricsURLs.isEmpty ? 0 : 1) {

@@ -191,6 +191,7 @@ extension EtcdConfiguration {
 
     private mutating func setService(_ flags: FlagSettings) throws(UsageError) {
         enableGRPCGateway = flags.bool("enable-grpc-gateway")
+        enablePprof = flags.bool("enable-pprof")
         logsInJSONByCertificate = flags.bool("json-cert-auth")
         guard !logsInJSONByCertificate || flags.bool("client-cert-auth") else {
             throw UsageError("\(flags.describe("json-cert-auth")) needs --client-cert-auth: without it, certificates do not identify users")

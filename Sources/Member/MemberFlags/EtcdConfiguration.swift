@@ -160,6 +160,7 @@ package struct EtcdConfiguration: Sendable {
     package var tracing: Tracing?
 
     package var enableGRPCGateway = true
+    package var enablePprof: Bool = false
     package var logsInJSONByCertificate = false
     /// Empty: all origins.
     package var corsOrigins: [String] = []

@@ -83,6 +83,7 @@ extension EtcdFlags {
     static let monitoring: [FlagDefinition] = [
         .init(
             "metrics", .string, "basic", "Monitoring", "Level of detail of the metrics: basic, or extensive, which adds the duration of gRPC calls."),
+        .init("enable-pprof", .bool, "false", "Monitoring", "Serve CPU profiles and thread stacks under /debug/pprof/ at the client URLs."),
         .init("warning-apply-duration", .duration, "100ms", "Monitoring", "Log requests that keep the member busy for longer than this."),
         .init("warning-unary-request-duration", .duration, "0s", "Monitoring", "Log calls whose response takes longer than this (0: 300ms)."),
     ]

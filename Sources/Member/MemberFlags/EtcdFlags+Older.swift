@@ -33,7 +33,7 @@ extension EtcdFlags {
         (
             "v2-deprecation", .oneOf(["not-yet", "write-only", "write-only-skip-check", "write-only-drop-data", "gone"]), "write-only",
             "the v2 API stays; --enable-v2=false turns it off"
-        ), ("enable-pprof", .bool, "false", "there is no Go runtime to profile; use perf"),
+        ),
     ].map { name, kind, value, reason in .init(name, kind, value, "Older", "", support: .withoutEffect(reason)) }
 
     private static let removed: [FlagDefinition] = [

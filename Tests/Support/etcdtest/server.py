@@ -11,6 +11,7 @@ import subprocess
 import tempfile
 import time
 
+from . import paths, profiling
 from .waiting import PATIENCE
 
 _given_ports: dict[int, object] = {}
@@ -115,10 +116,15 @@ class Server:
         environment.update(self.environment)
         if "SHARED_TURNS" in os.environ:
             environment["ETCD_SHARED_TURNS"] = os.environ["SHARED_TURNS"]
+        is_profiled = os.environ.get("PROFILED") == "1" and self.binary == paths.OURS
+        if is_profiled:
+            environment["ETCD_ENABLE_PPROF"] = "true"
         self.log_offset = self.log_path.stat().st_size if self.log_path.exists() else 0
         with open(self.log_path, "ab") as log:
             self.process = subprocess.Popen(
                 self.arguments(), stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=environment, cwd=self.directory)
+        if is_profiled:
+            profiling.keep_profiling(self.process, f"{self.host}:{self.client_port}")
 
     def start(self, deadline=PATIENCE) -> "Server":
         self.spawn()

@@ -12,6 +12,7 @@ struct MemberRoutes {
     var settingsV2: (clusterID: ClusterID, name: String)?
     var pod: PodLink?
     var inbox: ReplicaInbox?
+    var servesProfiles: Bool = false
 
     func routes(for audience: Audience, _ replica: any ReplicaAccess) -> [HTTPRoute] {
         let health = HealthPages(replica, metrics.health) { [pod] in pod?.objectionToReadiness }
@@ -25,6 +26,7 @@ struct MemberRoutes {
                 replica, memberID: metrics.memberID, counters: { [metrics] in metrics.replica.counters },
                 events: { [metrics] in metrics.timeline.events }
             ).routes
+        if servesProfiles { routes += ProfilePages.routes }
         if let (clusterID, name) = settingsV2 {
             routes +=
                 PagesV2(replica, clusterID: clusterID, memberID: metrics.memberID, name: name, metrics: metrics.v2, traffic: shared.traffic).routes

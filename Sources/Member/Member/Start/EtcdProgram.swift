@@ -118,6 +118,7 @@ package enum EtcdProgram {
     static func startAgainOrExit(_ logger: Logger) -> Never {
         logger.flush()
         let path: String = (try? Files.kind(ownPath)) == .file ? ownPath : "/proc/self/exe"
+        CPUSampler.stop()
         _ = unsafe execv(path, Swift.CommandLine.unsafeArgv)
         logger.error("the member cannot restart automatically; start it manually, and it will rejoin", ["error": .error(SystemError.last("exec"))])
         exit(1)

@@ -108,7 +108,7 @@ package final class HTTPServer: TurnHandler, TimerHandler {
     /// The calls that end now are counted as aborted by the server, not as cancelled by their client.
     var isDisconnecting = false
 
-    private(set) var isDraining = false
+    package private(set) var isDraining = false
     private var flusher: Flusher?
     private var drainTimer = TimerID.none
     private static let drainTag = UInt64.max

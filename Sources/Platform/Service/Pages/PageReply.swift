@@ -4,9 +4,9 @@ import EtcdHTTP
 /// The way back to the client of one plain request. It does nothing once the client has left. Loop's thread.
 package struct PageReply {
     package let stream: StreamHandle
-    private let server: HTTPServer
+    let server: HTTPServer
 
-    init(_ stream: StreamHandle, _ server: HTTPServer) {
+    package init(_ stream: StreamHandle, _ server: HTTPServer) {
         self.stream = stream
         self.server = server
     }

@@ -14,13 +14,18 @@ enum DoctorCommand {
                 Finds all members from one endpoint, and checks the quorum, disks, links, lag, space, hashes, certificates, watchers,
                 clocks, versions and access. It changes no data and shows no values. It lists the checks that it could not run.
                 The exit status is 0 if there are no findings, 1 if there are any, and 2 if the cluster could not be examined.
+
+                With --bundle, it writes the findings and each member's status, timeline, metrics and profiles to an archive for a bug
+                report. The exit status is then 0 if the archive was written.
                 """,
             examples: """
                 etcdctl doctor
                 etcdctl doctor --ignore=open-cluster,mixed-versions -w json
+                etcdctl doctor --bundle bundle.tar.gz
                 """,
             flags: [
                 .duration("observe", default: "5s", "how long to observe the members; extended by up to --command-timeout if a result is in doubt"),
+                .string("bundle", "write a .tar.gz archive for a bug report to this file; - is standard output"),
                 .string("ignore", "names of findings to leave out, separated by commas"),
                 .duration("slow-disk", default: "25ms", "sync latency above which a disk is slow enough to report"),
                 .duration("slow-link", default: "100ms", "round trip time between two members above which their link is reported as slow"),
@@ -34,15 +39,38 @@ enum DoctorCommand {
         let (limits, ignored) = (try limits(context.invocation), try ignored(context.text("ignore")))
         let time = context.invocation.duration("observe")
         guard time >= .milliseconds(500), time <= .seconds(3600) else { throw .arguments("--observe is \(time.text); give between 500ms and 1h") }
+        let bundleOutput: BundleOutput? = context.invocation.isGiven("bundle") ? try BundleOutput(context.text("bundle")) : nil
+        context.printsData = bundleOutput?.isStandardOutput ?? false
         let examination = try examination(context)
         guard context.output.format == .simple || context.output.format == .table || context.output.format == .json else {
             throw context.output.unsupported
         }
-        let diagnosis = try examination.diagnose(for: time, limits: limits, ignoring: ignored)
+        func diagnose() throws(ExitError) -> Diagnosis { try examination.diagnose(for: time, limits: limits, ignoring: ignored) }
+        if let bundleOutput { return try writeBundle(to: bundleOutput, context, examination, time: time, diagnose) }
+        let diagnosis = try diagnose()
         let report = DoctorReport(diagnosis)
         try context.output.print(simple: { report.text }, fields: { "" }, table: { report.table }, json: { json(report) })
         try StandardStreams.checkOutput()
         if diagnosis.hasFindings { throw .status(ExitError.Status.error) }
+    }
+
+    private static func writeBundle(
+        to output: BundleOutput, _ context: CommandContext, _ examination: Examination, time: Interval, _ diagnose: () throws(ExitError) -> Diagnosis
+    ) throws(ExitError) {
+        let hasLoginInURL: Bool = context.endpoints.contains { $0.text.contains("@") && !$0.text.hasPrefix("unix") }
+        guard !hasLoginInURL else { throw .arguments("an endpoint contains a login, which the archive would show; remove it, and use --user") }
+        let diagnosis: Result<Diagnosis, ExitError> = Result(catching: diagnose)
+        if case .failure(let error) = diagnosis, error.message.contains("authentication failed") { throw error }
+        var bundle: DoctorBundle = BundleCollector(examination).collect(for: time)
+        switch diagnosis {
+        case .success(let diagnosis): bundle.add(diagnosis, json: json(DoctorReport(diagnosis)))
+        case .failure(let error):
+            guard !bundle.files.isEmpty else { throw error }
+            bundle.noteMissingFindings(error.message)
+        }
+        try output.write(bundle)
+        if output.isStandardOutput { return Terminal.error(bundle.summary) }
+        Terminal.print("Bundle saved at \(output.name)\n\(bundle.summary)")
     }
 
     private static func examination(_ context: CommandContext) throws(ExitError) -> Examination {

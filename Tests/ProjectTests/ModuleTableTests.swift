@@ -50,7 +50,7 @@ import Testing
     @Test(arguments: [
         ("EtcdPlatform", "EtcdWire"), ("Etcd", "CLMDB"), ("Service", "CLMDB"), ("Proxy", "CLMDB"), ("BackupService", "Member"),
         ("BackupService", "EtcdutlCommands"), ("CommandLine", "MemberFlags"), ("Replica", "EtcdPlatform"), ("Simulation", "EtcdPlatform"),
-        ("EtcdCoordination", "EtcdPlatform"),
+        ("EtcdCoordination", "EtcdPlatform"), ("Etcd", "CStacks"),
     ])
     func `clients and services need no database, and the core no input or output`(module: String, other: String) throws {
         #expect(try needed(by: other).contains(other))
@@ -78,6 +78,13 @@ import Testing
                 if module == "Glibc", dependencies.contains("CEtcdSystem") || file.module == "wire-generator" { continue }
                 #expect(dependencies.contains(module), "\(file.path):\(line) imports \(module)")
             }
+        }
+    }
+
+    @Test func `a file with a precondition imports the version that keeps its message`() {
+        for file in table.files
+        where !["EtcdBase", "wire-generator"].contains(file.module) && !file.imports.contains(where: { $0.module == "EtcdBase" }) {
+            #expect(!file.lines.contains { $0.contains("precondition") }, "\(file.path) must import EtcdBase")
         }
     }
 

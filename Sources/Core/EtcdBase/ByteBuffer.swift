@@ -76,7 +76,7 @@ package struct ByteBuffer: ~Copyable {
     /// Ensures space for `extra` more bytes.
     @inlinable
     package mutating func reserve(_ extra: Int) {
-        precondition(extra >= 0)
+        Swift.precondition(extra >= 0)
         if allocated &- used < extra { grow(toFit: used + extra) }
     }
 
@@ -223,7 +223,7 @@ extension RawSpan {
     package func subscripted(_ range: ByteRange) -> RawSpan {
         let start = Int(range.offset)
         let count = Int(range.length)
-        precondition(start <= byteCount - count)
+        Swift.precondition(start <= byteCount - count)
         return _extracting(unchecked: start, count: count)
     }
 }

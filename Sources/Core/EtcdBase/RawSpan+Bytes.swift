@@ -10,7 +10,7 @@ extension RawSpan {
 
     @inlinable
     package func byte(at index: Int) -> UInt8 {
-        precondition(index >= 0 && index < byteCount)
+        Swift.precondition(index >= 0 && index < byteCount)
         return unsafe unsafeLoad(fromUncheckedByteOffset: index, as: UInt8.self)
     }
 
@@ -43,7 +43,7 @@ extension RawSpan {
 
     @inlinable
     package func loadLittleEndian64(at offset: Int) -> UInt64 {
-        precondition(offset >= 0 && offset <= byteCount - 8)
+        Swift.precondition(offset >= 0 && offset <= byteCount - 8)
         return UInt64(littleEndian: unsafe unsafeLoadUnaligned(fromUncheckedByteOffset: offset, as: UInt64.self))
     }
 
@@ -54,7 +54,7 @@ extension RawSpan {
 
     @inlinable
     package func loadBigEndian32(at offset: Int) -> UInt32 {
-        precondition(offset >= 0 && offset <= byteCount - 4)
+        Swift.precondition(offset >= 0 && offset <= byteCount - 4)
         return UInt32(bigEndian: unsafe unsafeLoadUnaligned(fromUncheckedByteOffset: offset, as: UInt32.self))
     }
 

@@ -1,3 +1,5 @@
+import EtcdBase
+
 /// Finds out what takes the space of a database: present keys or old versions, and under which prefix. Decides which calls of usagepb.Usage.Children
 /// that needs, and what their answers mean. The caller makes the calls: a member for its log, and `doctor` for its findings.
 package struct SpaceSurvey: Sendable, Equatable {

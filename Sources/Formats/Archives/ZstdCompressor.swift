@@ -1,4 +1,5 @@
 import CZstd
+import EtcdBase
 
 /// Makes one frame of Zstandard (RFC 8878) with a checksum of its content.
 @safe final class ZstdCompressor {

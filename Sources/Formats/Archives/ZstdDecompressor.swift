@@ -1,4 +1,5 @@
 import CZstd
+import EtcdBase
 
 /// Reads frames of Zstandard (RFC 8878), one after the other, and checks their checksums. Anything else between or after them is damage.
 @safe final class ZstdDecompressor {

@@ -1,4 +1,5 @@
 import CEtcdOpenSSL
+import EtcdBase
 
 /// The symmetric ciphers, by their numbers in RFC 4880 §9.2. A session key must have `keyBytes` bytes.
 enum PGPCipher: UInt8 {

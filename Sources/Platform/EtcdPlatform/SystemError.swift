@@ -1,4 +1,5 @@
 import CEtcdSystem
+import EtcdBase
 
 /// A failed system call: the call, its subject and the reason. The caller reports it or acts on it.
 package struct SystemError: Error, Hashable, Sendable, CustomStringConvertible {

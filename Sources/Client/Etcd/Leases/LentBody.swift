@@ -1,3 +1,5 @@
+import EtcdBase
+
 /// What a body has returned, on its way back to the body's caller.
 ///
 /// Unchecked, because both run on one actor, and nothing looks at the value in between.

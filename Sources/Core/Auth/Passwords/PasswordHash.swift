@@ -1,5 +1,6 @@
 import CCrypt
 import CEtcdOpenSSL
+import EtcdBase
 
 /// Stored passwords, as etcd has them: hashes by bcrypt, such as `$2a$10$` with 53 characters behind it.
 ///

@@ -1,4 +1,5 @@
 import CEtcdOpenSSL
+import EtcdBase
 
 /// Remembers which passwords were found to be right, so that signing in again takes microseconds instead of the time that the hash of a
 /// password is meant to take.

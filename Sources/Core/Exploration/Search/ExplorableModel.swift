@@ -1,3 +1,5 @@
+import EtcdBase
+
 /// A system whose states can be listed. It decides which steps are possible and what is a violation; the search decides nothing but their order.
 package protocol ExplorableModel {
     associatedtype State

@@ -297,7 +297,7 @@ extension Replica {
             effects.fatal = "the leader's database at log index \(snapshot.index) could not be installed: \(reason)"
             return
         case .compacted, .hash, .snapshot, .defragmented:
-            preconditionFailure("an installation ended with \(result)")
+            preconditionFailure("an installation ended with the result of another job")
         }
         (snapshots.receiving.installing, snapshots.receiving.installedAt) = (nil, now)
         snapshots.receiving.replacesLost = nil

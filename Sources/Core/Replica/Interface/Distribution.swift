@@ -1,3 +1,5 @@
+import EtcdBase
+
 /// Observations counted by size, for one thread: the replica's own histogram.
 package struct Distribution: Sendable, Equatable {
     private let start: Double

@@ -1,3 +1,5 @@
+import EtcdBase
+
 /// The free pages of a checkpoint. A run gets the first place at which it fits, so that the end of the file empties and can be cut off.
 struct BoltFreePages {
     /// The number of the file's pages. etcd holds it against its quota.

@@ -1,4 +1,5 @@
 import CEtcdOpenSSL
+import EtcdBase
 
 /// The primitives of `age`, from OpenSSL. All keys have 32 bytes.
 enum AgeCrypto {

@@ -1,3 +1,4 @@
+import EtcdBase
 import EtcdPlatform
 
 /// A public X25519 key of `age`, to which files are encrypted.

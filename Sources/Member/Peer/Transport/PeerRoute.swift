@@ -1,3 +1,4 @@
+import EtcdBase
 import Replica
 
 /// How a question that one member asks another travels over HTTP (http.tsv, "peer"). Both ends read the same row.

@@ -1,4 +1,5 @@
 import CEtcdSystem
+import EtcdBase
 
 /// Random numbers from the kernel, for seeds and secrets.
 package enum Entropy {

@@ -1,3 +1,4 @@
+import EtcdBase
 import Synchronization
 
 /// A number that only grows. Any thread may use it; an increment is one relaxed atomic addition.

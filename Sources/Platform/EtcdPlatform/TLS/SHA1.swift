@@ -1,4 +1,5 @@
 import CEtcdOpenSSL
+import EtcdBase
 
 /// Only for protocols that prescribe it, and where nothing depends on its strength.
 package enum SHA1 {

@@ -1,3 +1,4 @@
+import EtcdBase
 import EtcdWire
 
 /// One watch of a client.

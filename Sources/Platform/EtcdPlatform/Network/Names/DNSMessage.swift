@@ -1,5 +1,6 @@
 import CEtcdCAres
 import CEtcdSystem
+import EtcdBase
 
 /// Writes and parses DNS messages, with c-ares.
 ///

@@ -7,7 +7,7 @@ import pytest
 
 import manual
 import test_compose_machines
-from etcdtest import paths
+from etcdtest import paths, planted
 
 SETTINGS = "cluster.md#settings-of-a-member"
 CLUSTER = [SETTINGS, "cluster.md#start-a-new-cluster"]
@@ -49,7 +49,7 @@ SCENARIOS = {
         "m1,m2,m3$ echo ETCD_QUOTA_BACKEND_BYTES=200000 >> /etc/default/etcd && systemctl reload etcd",
         "ops$ printf %60000s | etcdctl put full; etcdctl alarm list\n…NOSPACE…", "recovery.md#no-space",
         "ops$ etcdctl put full no\nops$ etcdctl endpoint health",
-        crash("m2"), "doctor.md#run-it", "recovery.md#a-member-is-down", "timeline.md#what-happened",
+        crash("m2"), "doctor.md#run-it", "report-a-bug.md#collect-a-bundle", "recovery.md#a-member-is-down", "timeline.md#what-happened",
         crash("m2"), "m2$ truncate --size 10000 /var/lib/etcd/m2/member/snap/lmdb", "recovery.md#the-database-file-is-damaged", ALL_HAVE_THE_KEY,
         crash("m2"), "m2$ rm -r /var/lib/etcd/m2/member/wal", "recovery.md#replace-a-member", voters(3), ALL_HAVE_THE_KEY,
     ],
@@ -82,6 +82,13 @@ SCENARIOS = {
     ],
     "configuration files": [*CLUSTER, "confd.md#a-first-file"],
     "metadata": [*CLUSTER, "metad.md#start-it", "metad.md#wait-for-a-change", "metad.md#access-rules"],
+    "an entry crashes all members": [
+        "m1,m2,m3,ops$ ulimit -c 0 && ln -sf /srv/faulty /usr/local/bin/etcd && ln -sf /srv/faulty /usr/local/bin/etcdutl", *CLUSTER, ALL_HAVE_THE_KEY,
+        "ops$ ! ETCDCTL_COMMAND_TIMEOUT=3s etcdctl del hello", "m1,m2,m3$ grep 'applying entry' /var/log/journal >> reports || true",
+        "ops$ INDEX=$(grep -m1 -o '[0-9]*' reports)", "report-a-bug.md#all-members-crash-on-the-same-entry",
+        "ops$ etcdutl log crashed-m1 --from $INDEX --limit 1\n…delete_range key=hello", "ops$ ln -s crashed-m1 backup.db",
+        "backups.md#restore-the-cluster", ALL_HAVE_THE_KEY,
+    ],
     "quotas": [*CLUSTER, "quotas.md#set-a-quota"],
     "from etcd and back": [
         "m1,m2,m3$ ln -sf /srv/go/etcd /usr/local/bin/etcd", *CLUSTER, "upgrades.md#from-etcd", ALL_HAVE_THE_KEY,
@@ -98,6 +105,8 @@ SCENARIOS = {
 def test_the_procedures_work(scenario):
     with manual.Site() as site:
         site.boot()
+        if "/srv/faulty" in SCENARIOS[scenario][0]:
+            planted.with_trap(paths.PROGRAMS / "etcd-suite", site.folder / "shared/faulty")
         site.follow(*SCENARIOS[scenario])
 
 

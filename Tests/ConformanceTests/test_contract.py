@@ -69,7 +69,8 @@ def test_http_endpoints(member, proxies):
             findings[name] = NOT_THERE
             continue
         path = re.sub(r"{\w+}", lambda place: PLACES[place[0]], row["path"])
-        status, error = answer_to(listeners[row["listener"]], row["method"], path)
+        query = "?seconds=1" if path == "/debug/pprof/profile" else ""
+        status, error = answer_to(listeners[row["listener"]], row["method"], path + query)
         known = re.findall(r"\b[2-5]\d\d\b", row["success_status"] + " " + row["error_statuses"])
         if status == 404 and error == "404 page not found\n":
             findings[name] = NOT_THERE

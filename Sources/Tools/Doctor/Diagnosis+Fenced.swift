@@ -10,17 +10,22 @@ extension Diagnosis {
             hasQuorum
             ? "To keep the history that is serving clients, save this member's data directory, and replace the member. "
             : "No examined member serves. If the other history is running, add one of its members to the endpoints, and replace this member there. "
-        let cure: String =
-            keepOther
-            + "To use this member's data instead, stop the other history permanently, and restart the fenced members. If the log asks for it, "
-            + "start one of them with --force-new-cluster. See docs/recover/histories.md, \"A member is fenced\"."
         for member in facts.fenced {
+            // Without the role root, it is not known whether the member would refuse.
+            let canBeKept: Bool = member.otherSide != nil || member.state == nil
+            let keepOwn: String =
+                canBeKept
+                ? "run `etcdctl --endpoints=\(member.endpoint) cluster keep`. You need not restart the fenced members"
+                : "restart the fenced members. If the log asks for it, start one of them with --force-new-cluster"
+            let cure: String =
+                keepOther + "To use this member's data instead, stop the other history permanently, and \(keepOwn). See docs/recover/histories.md."
+            let place: String = member.otherSide.flatMap { $0.isEmpty ? nil : " The other history is at \($0.joined(separator: ", "))." } ?? ""
             let name: String = member.state?.listed.first { $0.id == member.id }?.name ?? GoText.hex(member.id)
             let evidence: String =
                 "\(name) at \(member.endpoint) serves nothing, because another history of the cluster has "
                 + "taken precedence; \(Self.unapplied(member))\(Self.loss(member))"
             let listed: [UInt64] = facts.members.map(\.id).filter { $0 == member.id }
-            findings.append(Finding(.fenced, hasQuorum ? .warning : .critical, listed, evidence, cure: cure))
+            findings.append(Finding(.fenced, hasQuorum ? .warning : .critical, listed, evidence, cure: cure + place))
         }
     }
 

@@ -14,11 +14,13 @@ extension DoctorFacts {
         /// The keys that it has changed after the revision that it shares with the cluster.
         var keys: [[UInt8]] = []
         var hasMoreKeys: Bool = false
+        /// The addresses of the other side. Nil if the member refuses `etcdctl cluster keep`.
+        var otherSide: [String]?
     }
 }
 
 extension Examination {
-    /// Asks each fenced member what only it has. A login needs a quorum, so the calls carry the password.
+    /// Asks each fenced or waiting member what only it has. A login needs a quorum, so the calls carry the password.
     func surveyFenced() {
         var anonymous: ClientConfiguration = client.configuration
         anonymous.user = ""
@@ -33,12 +35,14 @@ extension Examination {
                 fenced.keys = page.kvs.map(\.key)
                 fenced.hasMoreKeys = !page.done
             }
+            fenced.otherSide = ask(.siteKeep, on: channel).map { Set($0.rivals.map(\.address)).ordered() }
             facts.fenced.append(fenced)
         }
     }
 
     private func ask(_ method: GRPCMethod, on channel: Channel) -> Sitepb.SiteResponse? {
         var request = Sitepb.SiteRequest()
+        request.dryRun = true
         request.user = client.configuration.user
         request.password = client.configuration.password
         let deadline: Instant = Clock.now + patience

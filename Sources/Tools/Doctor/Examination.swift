@@ -313,7 +313,7 @@ package final class Examination {
                 }
                 let metrics = ScrapedMetrics(page: response.body.span.array)
                 if metrics.memberID == nil { address.failures[.metrics] = "\(url.text)/metrics is no member's page (status \(response.status))" }
-                address.fencedMember = metrics.labels(.status, "status") == ["fenced"] ? metrics.memberID : nil
+                address.fencedMember = [["fenced"], ["diverged"]].contains(metrics.labels(.status, "status")) ? metrics.memberID : nil
                 done(metrics)
             }
         }

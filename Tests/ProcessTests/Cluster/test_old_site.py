@@ -48,6 +48,8 @@ def test_an_old_site_that_has_removed_its_standby_is_shut_out_and_rejoins(pair, 
     assert next(health) == NOT_SERVING
     health.cancel()
     assert old.client.channel.unary_unary("/grpc.health.v1.Health/Check")(b"\n\x08liveness", timeout=PATIENCE) == SERVING
+    keeping = subprocess.run(sites.command([old], "cluster", "keep", "--yes"), capture_output=True, text=True, env=ctl.environment(), check=False)
+    assert keeping.returncode == 1 and "another site has taken over" in keeping.stderr
     sites.rejoin([old, new], tmp_path / "lost.json")
     assert [until(lambda member=member: member.get(b"k"), member.log) for member in (old, new)] == [b"v"] * 2
 

@@ -13,7 +13,7 @@ package struct Evidence {
         var peer: MemberHistory { encounter.peer }
     }
 
-    let standing: Standing
+    var standing: Standing
     /// The recent dials by peers that are not fenced.
     let callers: [Meeting]
     /// The recent answers by peers that are not fenced.

@@ -37,6 +37,7 @@ package enum HistoryRule: String, Sendable, CaseIterable {
 
     /// The only place that decides. The first rule that applies gives the verdict. Tests pass fewer `rules` to show that each one is needed.
     package static func decide(_ evidence: Evidence, by rules: [HistoryRule] = allCases) -> Verdict {
+        let evidence: Evidence = evidence.withoutOverruledRivals
         for rule in rules where rule.applies(to: evidence.own) {
             if let verdict = rule.verdict(evidence) { return verdict }
         }

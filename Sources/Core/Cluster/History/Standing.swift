@@ -12,6 +12,8 @@ package struct Standing: Sendable {
     package var revision: Int64 = 0
     /// The fingerprints of the histories with which the member has been in split brain.
     package var rivals: [UInt64] = []
+    /// The fingerprints of the histories against which an operator has kept this member's data.
+    package var overruledRivals: [UInt64] = []
     /// The member at whose address this member has found a recovery, while the resulting fence holds.
     package var supersededAt: MemberID?
     /// `--force-new-cluster` was also set at the previous start.

@@ -4,14 +4,18 @@ import EtcdBase
 package struct VerdictTexts {
     private let own: MemberHistory
     private let members: [ClusterMember]
+    private let callers: [Encounter]
+    private let keepCommand: String
 
     private static let restoreAlike: String =
         "Keep all data directories and snapshots, and decide which data is correct. Then either stop all members and restore the same snapshot on "
         + "each into a new directory, or, if a majority has the correct data, remove the others from the cluster and add them again with empty "
         + "directories"
 
-    package init(_ own: MemberHistory, among members: [ClusterMember]) {
-        self.own = own
+    package init(_ evidence: Evidence, among members: [ClusterMember], keepCommand: String) {
+        own = evidence.own
+        callers = evidence.callers.map(\.encounter)
+        self.keepCommand = keepCommand
         self.members = members
     }
 
@@ -19,13 +23,15 @@ package struct VerdictTexts {
         switch reason {
         case .clusterServes(let peer):
             "this member was restored and serves no clients, because \(place(of: peer)) still runs with the cluster's earlier data. To finish the "
-                + "restore, stop that member, and restore it too. To keep the earlier data, stop this member, and replace it"
+                + "restore, stop that member, and restore it too. To keep the earlier data, stop this member, and replace it. "
+                + "To serve the restored data while that member runs, run \(keepCommand)"
         case .peerHasData(let peer):
             "this member \(own.isBlank ? "is empty" : "began anew") and serves no clients, because \(place(of: peer)) has the cluster's data. To "
-                + "keep that data, stop this member, and replace it. To continue without that data, stop that member"
+                + "keep that data, stop this member, and replace it. To continue without that data, stop that member, or run \(keepCommand)"
         case .recoveryAnswers(let peer):
             "this member serves no clients, because a restored or forced cluster answers at the address of \(place(of: peer)). To keep that "
-                + "cluster, stop this member, and replace it. To keep this member's data, stop the process at that address"
+                + "cluster, stop this member, and replace it. To keep this member's data, stop the process at that address, "
+                + "or run \(keepCommand)"
         case .leftOver(let peer):
             "member \(peer.hex) has a different data directory than before, and runs in a cluster without this member: that cluster was "
                 + "bootstrapped again, and this data directory is left from the earlier one. To join the new cluster, move the directory away, and "
@@ -80,7 +86,8 @@ package struct VerdictTexts {
     }
 
     private func place(of id: MemberID) -> String {
-        let urls: [String] = members.first { $0.id == id }?.peerURLs ?? []
+        let advertised: [String] = callers.filter { $0.peer.id == id }.compactMap(\.address).map { String($0.prefix(200)) }
+        let urls: [String] = members.first { $0.id == id }?.peerURLs ?? advertised
         return "member \(id.hex)" + (urls.isEmpty ? "" : " at \(urls.joined(separator: ","))")
     }
 

@@ -66,7 +66,14 @@ extension Sitepb {
             buffer.field(0x58, int64: self.revision)
             buffer.field(0x60, bool: self.confirmed)
         }
-        package static let schema = MessageSchema("site,voters,shut_out|shutOut,unix_seconds|unixSeconds,rank,kept_index|keptIndex,kept_term|keptTerm,term,shared_index|sharedIndex,shared_revision|sharedRevision,revision,confirmed", [MessageSchema.Field(1, .string), MessageSchema.Field(2, .uint64, .packed), MessageSchema.Field(3, .uint64, .packed), MessageSchema.Field(4, .int64), MessageSchema.Field(5, .int64), MessageSchema.Field(6, .uint64), MessageSchema.Field(7, .uint64), MessageSchema.Field(8, .uint64), MessageSchema.Field(9, .uint64), MessageSchema.Field(10, .int64), MessageSchema.Field(11, .int64), MessageSchema.Field(12, .bool)])
+        package static let schema = MessageSchema(
+            "site,voters,shut_out|shutOut,unix_seconds|unixSeconds,rank,kept_index|keptIndex,kept_term|keptTerm,term,shared_index|sharedIndex,shared_revision|sharedRevision,revision,confirmed",
+            [
+                MessageSchema.Field(1, .string), MessageSchema.Field(2, .uint64, .packed), MessageSchema.Field(3, .uint64, .packed),
+                MessageSchema.Field(4, .int64), MessageSchema.Field(5, .int64), MessageSchema.Field(6, .uint64), MessageSchema.Field(7, .uint64),
+                MessageSchema.Field(8, .uint64), MessageSchema.Field(9, .uint64), MessageSchema.Field(10, .int64), MessageSchema.Field(11, .int64),
+                MessageSchema.Field(12, .bool),
+            ])
     }
 }
 
@@ -111,6 +118,8 @@ extension Sitepb {
         package var supersededAt: UInt64 = 0
         package var rivals: [UInt64] = []
         package var forceWasRefused: Bool = false
+        package var fencedBy: [Sitepb.Rival] = []
+        package var overruledRivals: [UInt64] = []
         package init() {}
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
@@ -130,6 +139,8 @@ extension Sitepb {
                 case 13: self.supersededAt = try cursor.uint64(span, tag)
                 case 14: try cursor.uint64s(span, tag, into: &self.rivals)
                 case 15: self.forceWasRefused = try cursor.bool(span, tag)
+                case 16: try cursor.message(span, tag, appendingTo: &self.fencedBy)
+                case 17: try cursor.uint64s(span, tag, into: &self.overruledRivals)
                 default: try cursor.skip(span, tag)
                 }
             }
@@ -150,6 +161,8 @@ extension Sitepb {
             size &+= FieldSize.of(0x68, uint64: self.supersededAt)
             size &+= FieldSize.of(0x72, packed: self.rivals)
             size &+= FieldSize.of(0x78, bool: self.forceWasRefused)
+            for value in self.fencedBy { size &+= FieldSize.of(0x82, always: value) }
+            size &+= FieldSize.of(0x8a, packed: self.overruledRivals)
             return size
         }
         package func encode(into buffer: inout ByteBuffer) {
@@ -167,8 +180,55 @@ extension Sitepb {
             buffer.field(0x68, uint64: self.supersededAt)
             buffer.field(0x72, packed: self.rivals)
             buffer.field(0x78, bool: self.forceWasRefused)
+            for value in self.fencedBy { buffer.field(0x82, always: value) }
+            buffer.field(0x8a, packed: self.overruledRivals)
         }
-        package static let schema = MessageSchema("takeovers,shut_out|shutOut,shared_revision|sharedRevision,rejoin_seconds|rejoinSeconds,cluster_id|clusterId,member_id|memberId,members,fenced_because|fencedBecause,forced_at|forcedAt,forced_out|forcedOut,descent,superseded_at|supersededAt,rivals,force_was_refused|forceWasRefused", [MessageSchema.Field(1, .message(Sitepb.Takeover.self), .repeated), MessageSchema.Field(2, .bool), MessageSchema.Field(3, .int64), MessageSchema.Field(4, .int64), MessageSchema.Field(5, .uint64), MessageSchema.Field(6, .uint64), MessageSchema.Field(7, .message(Etcdserverpb.Member.self), .repeated), MessageSchema.Field(8, .string), MessageSchema.Field(9, .string, .repeated), MessageSchema.Field(10, .uint64, .packed), MessageSchema.Field(12, .message(Sitepb.Descent.self), .explicit), MessageSchema.Field(13, .uint64), MessageSchema.Field(14, .uint64, .packed), MessageSchema.Field(15, .bool)])
+        package static let schema = MessageSchema(
+            "takeovers,shut_out|shutOut,shared_revision|sharedRevision,rejoin_seconds|rejoinSeconds,cluster_id|clusterId,member_id|memberId,members,fenced_because|fencedBecause,forced_at|forcedAt,forced_out|forcedOut,descent,superseded_at|supersededAt,rivals,force_was_refused|forceWasRefused,fenced_by|fencedBy,overruled_rivals|overruledRivals",
+            [
+                MessageSchema.Field(1, .message(Sitepb.Takeover.self), .repeated), MessageSchema.Field(2, .bool), MessageSchema.Field(3, .int64),
+                MessageSchema.Field(4, .int64), MessageSchema.Field(5, .uint64), MessageSchema.Field(6, .uint64),
+                MessageSchema.Field(7, .message(Etcdserverpb.Member.self), .repeated), MessageSchema.Field(8, .string),
+                MessageSchema.Field(9, .string, .repeated), MessageSchema.Field(10, .uint64, .packed),
+                MessageSchema.Field(12, .message(Sitepb.Descent.self), .explicit), MessageSchema.Field(13, .uint64),
+                MessageSchema.Field(14, .uint64, .packed), MessageSchema.Field(15, .bool),
+                MessageSchema.Field(16, .message(Sitepb.Rival.self), .repeated), MessageSchema.Field(17, .uint64, .packed),
+            ])
+    }
+}
+
+extension Sitepb {
+    package struct Rival: WireMessage {
+        package var fingerprint: UInt64 = 0
+        package var address: String = ""
+        package var hasTakenOver: Bool = false
+        package init() {}
+        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
+            while !cursor.isAtEnd {
+                let tag = try cursor.tag(span)
+                switch tag.number {
+                case 1: self.fingerprint = try cursor.uint64(span, tag)
+                case 2: self.address = try cursor.string(span, tag)
+                case 3: self.hasTakenOver = try cursor.bool(span, tag)
+                default: try cursor.skip(span, tag)
+                }
+            }
+        }
+        package var encodedSize: Int {
+            var size = 0
+            size &+= FieldSize.of(0x8, uint64: self.fingerprint)
+            size &+= FieldSize.of(0x12, string: self.address)
+            size &+= FieldSize.of(0x18, bool: self.hasTakenOver)
+            return size
+        }
+        package func encode(into buffer: inout ByteBuffer) {
+            buffer.field(0x8, uint64: self.fingerprint)
+            buffer.field(0x12, string: self.address)
+            buffer.field(0x18, bool: self.hasTakenOver)
+        }
+        package static let schema = MessageSchema(
+            "fingerprint,address,has_taken_over|hasTakenOver",
+            [MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .string), MessageSchema.Field(3, .bool)])
     }
 }
 
@@ -221,7 +281,13 @@ extension Sitepb {
             buffer.field(0x38, bool: self.forcedAfterShutOut)
             buffer.field(0x40, bool: self.forcedAfterRefusal)
         }
-        package static let schema = MessageSchema("origin,number,generation,ancestors,provisional_term|provisionalTerm,forced_on_copy|forcedOnCopy,forced_after_shut_out|forcedAfterShutOut,forced_after_refusal|forcedAfterRefusal", [MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .uint64), MessageSchema.Field(4, .message(Sitepb.Ancestor.self), .repeated), MessageSchema.Field(5, .uint64), MessageSchema.Field(6, .bool), MessageSchema.Field(7, .bool), MessageSchema.Field(8, .bool)])
+        package static let schema = MessageSchema(
+            "origin,number,generation,ancestors,provisional_term|provisionalTerm,forced_on_copy|forcedOnCopy,forced_after_shut_out|forcedAfterShutOut,forced_after_refusal|forcedAfterRefusal",
+            [
+                MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .uint64),
+                MessageSchema.Field(4, .message(Sitepb.Ancestor.self), .repeated), MessageSchema.Field(5, .uint64), MessageSchema.Field(6, .bool),
+                MessageSchema.Field(7, .bool), MessageSchema.Field(8, .bool),
+            ])
     }
 }
 
@@ -254,7 +320,9 @@ extension Sitepb {
             buffer.field(0x10, uint64: self.number)
             buffer.field(0x18, int64: self.sharedRevision)
         }
-        package static let schema = MessageSchema("origin,number,shared_revision|sharedRevision", [MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .int64)])
+        package static let schema = MessageSchema(
+            "origin,number,shared_revision|sharedRevision",
+            [MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .int64)])
     }
 }
 
@@ -351,7 +419,17 @@ extension Sitepb {
             buffer.field(0x90, uint64: self.lastTerm)
             buffer.field(0x98, uint64: self.lastIndex)
         }
-        package static let schema = MessageSchema("descent,leader,voters,learners,unstarted,shut_out|shutOut,view,blank,fenced,only_voter|onlyVoter,has_sites|hasSites,removed,lists_removed|listsRemoved,newcomer,forcing,revision,last_write_seconds|lastWriteSeconds,last_term|lastTerm,last_index|lastIndex", [MessageSchema.Field(1, .message(Sitepb.Descent.self), .explicit), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .uint64, .packed), MessageSchema.Field(4, .uint64, .packed), MessageSchema.Field(5, .uint64, .packed), MessageSchema.Field(6, .uint64, .packed), MessageSchema.Field(7, .uint64), MessageSchema.Field(8, .bool), MessageSchema.Field(9, .bool), MessageSchema.Field(10, .bool), MessageSchema.Field(11, .bool), MessageSchema.Field(12, .uint64, .packed), MessageSchema.Field(13, .bool), MessageSchema.Field(14, .bool), MessageSchema.Field(15, .bool), MessageSchema.Field(16, .int64), MessageSchema.Field(17, .int64), MessageSchema.Field(18, .uint64), MessageSchema.Field(19, .uint64)])
+        package static let schema = MessageSchema(
+            "descent,leader,voters,learners,unstarted,shut_out|shutOut,view,blank,fenced,only_voter|onlyVoter,has_sites|hasSites,removed,lists_removed|listsRemoved,newcomer,forcing,revision,last_write_seconds|lastWriteSeconds,last_term|lastTerm,last_index|lastIndex",
+            [
+                MessageSchema.Field(1, .message(Sitepb.Descent.self), .explicit), MessageSchema.Field(2, .uint64),
+                MessageSchema.Field(3, .uint64, .packed), MessageSchema.Field(4, .uint64, .packed), MessageSchema.Field(5, .uint64, .packed),
+                MessageSchema.Field(6, .uint64, .packed), MessageSchema.Field(7, .uint64), MessageSchema.Field(8, .bool),
+                MessageSchema.Field(9, .bool), MessageSchema.Field(10, .bool), MessageSchema.Field(11, .bool),
+                MessageSchema.Field(12, .uint64, .packed), MessageSchema.Field(13, .bool), MessageSchema.Field(14, .bool),
+                MessageSchema.Field(15, .bool), MessageSchema.Field(16, .int64), MessageSchema.Field(17, .int64), MessageSchema.Field(18, .uint64),
+                MessageSchema.Field(19, .uint64),
+            ])
     }
 }
 
@@ -472,7 +550,17 @@ extension Sitepb {
             buffer.field(0xc0, bool: self.fenced)
             buffer.field(0xc8, int64: self.rewoundAt)
         }
-        package static let schema = MessageSchema("ID,term,leader,silence_milliseconds|silenceMilliseconds,last_index|lastIndex,last_term|lastTerm,commit_index|commitIndex,commit_term|commitTerm,applied_index|appliedIndex,applied_term|appliedTerm,revision,voters,takeovers,shut_out|shutOut,shared_revision|sharedRevision,lacks_data|lacksData,holds_takeover|holdsTakeover,wants_answer|wantsAnswer,has_heard_leader|hasHeardLeader,members,listed,blank,lacks_room|lacksRoom,fenced,rewound_at|rewoundAt", [MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .uint64), MessageSchema.Field(4, .int64), MessageSchema.Field(5, .uint64), MessageSchema.Field(6, .uint64), MessageSchema.Field(7, .uint64), MessageSchema.Field(8, .uint64), MessageSchema.Field(9, .uint64), MessageSchema.Field(10, .uint64), MessageSchema.Field(11, .int64), MessageSchema.Field(12, .uint64), MessageSchema.Field(13, .message(Sitepb.Takeover.self), .repeated), MessageSchema.Field(14, .bool), MessageSchema.Field(15, .int64), MessageSchema.Field(16, .bool), MessageSchema.Field(17, .bool), MessageSchema.Field(18, .bool), MessageSchema.Field(19, .bool), MessageSchema.Field(20, .uint64, .packed), MessageSchema.Field(21, .message(Etcdserverpb.Member.self), .repeated), MessageSchema.Field(22, .bool), MessageSchema.Field(23, .bool), MessageSchema.Field(24, .bool), MessageSchema.Field(25, .int64)])
+        package static let schema = MessageSchema(
+            "ID,term,leader,silence_milliseconds|silenceMilliseconds,last_index|lastIndex,last_term|lastTerm,commit_index|commitIndex,commit_term|commitTerm,applied_index|appliedIndex,applied_term|appliedTerm,revision,voters,takeovers,shut_out|shutOut,shared_revision|sharedRevision,lacks_data|lacksData,holds_takeover|holdsTakeover,wants_answer|wantsAnswer,has_heard_leader|hasHeardLeader,members,listed,blank,lacks_room|lacksRoom,fenced,rewound_at|rewoundAt",
+            [
+                MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .uint64), MessageSchema.Field(4, .int64),
+                MessageSchema.Field(5, .uint64), MessageSchema.Field(6, .uint64), MessageSchema.Field(7, .uint64), MessageSchema.Field(8, .uint64),
+                MessageSchema.Field(9, .uint64), MessageSchema.Field(10, .uint64), MessageSchema.Field(11, .int64), MessageSchema.Field(12, .uint64),
+                MessageSchema.Field(13, .message(Sitepb.Takeover.self), .repeated), MessageSchema.Field(14, .bool), MessageSchema.Field(15, .int64),
+                MessageSchema.Field(16, .bool), MessageSchema.Field(17, .bool), MessageSchema.Field(18, .bool), MessageSchema.Field(19, .bool),
+                MessageSchema.Field(20, .uint64, .packed), MessageSchema.Field(21, .message(Etcdserverpb.Member.self), .repeated),
+                MessageSchema.Field(22, .bool), MessageSchema.Field(23, .bool), MessageSchema.Field(24, .bool), MessageSchema.Field(25, .int64),
+            ])
     }
 }
 
@@ -513,7 +601,12 @@ extension Sitepb {
             buffer.field(0x20, uint64: self.commitIndex)
             buffer.field(0x28, uint64: self.commitTerm)
         }
-        package static let schema = MessageSchema("takeover,term,new_term|newTerm,commit_index|commitIndex,commit_term|commitTerm", [MessageSchema.Field(1, .message(Sitepb.Takeover.self), .explicit), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .uint64), MessageSchema.Field(4, .uint64), MessageSchema.Field(5, .uint64)])
+        package static let schema = MessageSchema(
+            "takeover,term,new_term|newTerm,commit_index|commitIndex,commit_term|commitTerm",
+            [
+                MessageSchema.Field(1, .message(Sitepb.Takeover.self), .explicit), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .uint64),
+                MessageSchema.Field(4, .uint64), MessageSchema.Field(5, .uint64),
+            ])
     }
 }
 
@@ -525,6 +618,7 @@ extension Sitepb {
         package var dryRun: Bool = false
         package var force: Bool = false
         package var afterRevision: Int64 = 0
+        package var member: UInt64 = 0
         package init() {}
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
@@ -536,6 +630,7 @@ extension Sitepb {
                 case 4: self.dryRun = try cursor.bool(span, tag)
                 case 5: self.force = try cursor.bool(span, tag)
                 case 6: self.afterRevision = try cursor.int64(span, tag)
+                case 7: self.member = try cursor.uint64(span, tag)
                 default: try cursor.skip(span, tag)
                 }
             }
@@ -548,6 +643,7 @@ extension Sitepb {
             size &+= FieldSize.of(0x20, bool: self.dryRun)
             size &+= FieldSize.of(0x28, bool: self.force)
             size &+= FieldSize.of(0x30, int64: self.afterRevision)
+            size &+= FieldSize.of(0x38, uint64: self.member)
             return size
         }
         package func encode(into buffer: inout ByteBuffer) {
@@ -557,8 +653,14 @@ extension Sitepb {
             buffer.field(0x20, bool: self.dryRun)
             buffer.field(0x28, bool: self.force)
             buffer.field(0x30, int64: self.afterRevision)
+            buffer.field(0x38, uint64: self.member)
         }
-        package static let schema = MessageSchema("user,password,site,dry_run|dryRun,force,after_revision|afterRevision", [MessageSchema.Field(1, .string), MessageSchema.Field(2, .string), MessageSchema.Field(3, .string), MessageSchema.Field(4, .bool), MessageSchema.Field(5, .bool), MessageSchema.Field(6, .int64)])
+        package static let schema = MessageSchema(
+            "user,password,site,dry_run|dryRun,force,after_revision|afterRevision,member",
+            [
+                MessageSchema.Field(1, .string), MessageSchema.Field(2, .string), MessageSchema.Field(3, .string), MessageSchema.Field(4, .bool),
+                MessageSchema.Field(5, .bool), MessageSchema.Field(6, .int64), MessageSchema.Field(7, .uint64),
+            ])
     }
 }
 
@@ -572,6 +674,8 @@ extension Sitepb {
         package var kvs: [Mvccpb.KeyValue] = []
         package var revision: Int64 = 0
         package var compactRevision: Int64 = 0
+        package var fingerprint: UInt64 = 0
+        package var rivals: [Sitepb.Rival] = []
         package init() {}
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
@@ -585,6 +689,8 @@ extension Sitepb {
                 case 6: try cursor.message(span, tag, appendingTo: &self.kvs)
                 case 7: self.revision = try cursor.int64(span, tag)
                 case 8: self.compactRevision = try cursor.int64(span, tag)
+                case 9: self.fingerprint = try cursor.uint64(span, tag)
+                case 10: try cursor.message(span, tag, appendingTo: &self.rivals)
                 default: try cursor.skip(span, tag)
                 }
             }
@@ -599,6 +705,8 @@ extension Sitepb {
             for value in self.kvs { size &+= FieldSize.of(0x32, always: value) }
             size &+= FieldSize.of(0x38, int64: self.revision)
             size &+= FieldSize.of(0x40, int64: self.compactRevision)
+            size &+= FieldSize.of(0x48, uint64: self.fingerprint)
+            for value in self.rivals { size &+= FieldSize.of(0x52, always: value) }
             return size
         }
         package func encode(into buffer: inout ByteBuffer) {
@@ -610,7 +718,17 @@ extension Sitepb {
             for value in self.kvs { buffer.field(0x32, always: value) }
             buffer.field(0x38, int64: self.revision)
             buffer.field(0x40, int64: self.compactRevision)
+            buffer.field(0x48, uint64: self.fingerprint)
+            for value in self.rivals { buffer.field(0x52, always: value) }
         }
-        package static let schema = MessageSchema("header,text,done,state,members,kvs,revision,compact_revision|compactRevision", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .string), MessageSchema.Field(3, .bool), MessageSchema.Field(4, .message(Sitepb.MemberState.self), .explicit), MessageSchema.Field(5, .message(Etcdserverpb.Member.self), .repeated), MessageSchema.Field(6, .message(Mvccpb.KeyValue.self), .repeated), MessageSchema.Field(7, .int64), MessageSchema.Field(8, .int64)])
+        package static let schema = MessageSchema(
+            "header,text,done,state,members,kvs,revision,compact_revision|compactRevision,fingerprint,rivals",
+            [
+                MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .string),
+                MessageSchema.Field(3, .bool), MessageSchema.Field(4, .message(Sitepb.MemberState.self), .explicit),
+                MessageSchema.Field(5, .message(Etcdserverpb.Member.self), .repeated),
+                MessageSchema.Field(6, .message(Mvccpb.KeyValue.self), .repeated), MessageSchema.Field(7, .int64), MessageSchema.Field(8, .int64),
+                MessageSchema.Field(9, .uint64), MessageSchema.Field(10, .message(Sitepb.Rival.self), .repeated),
+            ])
     }
 }

@@ -13,7 +13,7 @@ package enum GRPCMethod: UInt8, CaseIterable, Sendable {
     case lock, unlock
     case campaign, proclaim, leader, resign, observe
     case children, search, top
-    case siteState, siteMove, siteTakeOver, siteLost, siteRejoin
+    case siteState, siteMove, siteTakeOver, siteLost, siteRejoin, siteKeep
 
     /// Makes a row anew. `GRPCMethod+Row.swift` explains the columns, and keeps the rows.
     func makeRow() -> Row {
@@ -243,6 +243,7 @@ package enum GRPCMethod: UInt8, CaseIterable, Sendable {
         case .siteState: Self.siteRow("State", .reads)
         case .siteMove: Self.siteRow("Move", .writes(isTrackable: false))
         case .siteTakeOver: Self.siteRow("TakeOver", .writes(isTrackable: false))
+        case .siteKeep: Self.siteRow("Keep", .writes(isTrackable: false))
         case .siteLost: Self.siteRow("Lost", .reads)
         case .siteRejoin: Self.siteRow("Rejoin", .writes(isTrackable: false))
         }

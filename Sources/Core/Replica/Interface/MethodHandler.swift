@@ -60,6 +60,7 @@ extension GRPCMethod {
         case .siteTakeOver: .replica(.siteTakeOver)
         case .siteLost: .replica(.siteLost)
         case .siteRejoin: .replica(.siteRejoin)
+        case .siteKeep: .replica(.siteKeep)
         case .healthCheck, .healthList, .healthWatch: .health(self)
         case .lock: .coordination(.lock)
         case .unlock: .coordination(.unlock)

@@ -61,8 +61,11 @@ extension SiteTracking {
         let electionTimeout: Interval
         let leaderSilenceMin: Interval
         let patience: Interval
+        /// The command with which an operator keeps this member's data.
+        let keepCommand: String
 
         init(_ all: ReplicaConfiguration) {
+            keepCommand = "etcdctl \(all.clientURLs.first.map { "--endpoints=\($0) " } ?? "")cluster keep"
             clusterID = all.clusterID
             memberID = all.memberID
             site = all.site

@@ -30,7 +30,7 @@ package enum RequestMethod: UInt8, Sendable, CaseIterable {
     // usagepb.Usage
     case children, search, top
     // sitepb.Sites
-    case siteState, siteMove, siteTakeOver, siteLost, siteRejoin
+    case siteState, siteMove, siteTakeOver, siteLost, siteRejoin, siteKeep
     // What members ask each other over HTTP; the answer's bytes are the response's body, a failure's code is an HTTP status.
     /// Nothing, answered with JSON by the peer transport: the question never reaches a replica.
     case peerVersion

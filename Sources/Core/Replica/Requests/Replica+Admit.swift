@@ -72,7 +72,7 @@ extension Replica {
                 case .peerVersion: preconditionFailure("the peer transport answers this question itself")
                 case .probeLinearizable: try gather(request, batch)
                 case .children, .search, .top: try admitUsage(request, batch, responses)
-                case .siteState, .siteMove, .siteTakeOver, .siteLost, .siteRejoin: try admitSiteCall(request, batch, into: &effects)
+                case .siteState, .siteMove, .siteTakeOver, .siteLost, .siteRejoin, .siteKeep: try admitSiteCall(request, batch, into: &effects)
                 case .peerState: responses.answer(request.ticket, ownState)
                 case .watchClients: tellWatchClients(request, responses)
                 case .v2, .v2Watch: try serveV2(request, batch, responses, into: &effects)
@@ -99,7 +99,7 @@ extension Replica {
         case .status, .snapshot, .watchClients, .probeRoot, .probeLinearizable, .probeSerializable, .peerLeaseKeepAlive, .peerLeaseTimeToLive,
             .peerLeaseDeadlines, .peerPromote,
             .peerHashKV, .peerDowngradeEnabled, .peerVersion, .v2, .v2Watch, .v2Statistics, .v2PasswordHash, .defragment, .hash, .hashKV,
-            .siteState, .siteMove, .siteTakeOver, .siteLost, .siteRejoin, .peerState:
+            .siteState, .siteMove, .siteTakeOver, .siteLost, .siteRejoin, .siteKeep, .peerState:
             return
         case .authenticate, .authStatus, .memberList: if followsLeader { return }
         case .alarm:

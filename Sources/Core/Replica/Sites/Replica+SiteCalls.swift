@@ -46,6 +46,7 @@ extension Replica {
         case (.siteLost, _):
             let isApplied: Bool = state.applied >= raft.committed && !isInstalling
             response = try sites.lostWrites(after: message.afterRevision, in: state.store, isApplied: isApplied)
+        case (.siteKeep, _): response = try keepOwnHistory(message, into: &effects)
         case (_, nil):
             guard sites.isInUse else { throw .site("this member has no site; start every member with --site", mayPass: false) }
             guard !sites.surveys.isFull else { throw .grpc(.requestTooManyRequests) }

@@ -127,13 +127,18 @@ extension SiteTracking {
 
     mutating func liftFence(into effects: inout Effects) {
         guard memory.supersededAt != 0 else { return }
+        endFence(into: &effects)
+        effects.warnings.append("this member is no longer fenced: the restored or forced member is gone, or this member's own cluster is in service")
+    }
+
+    mutating func endFence(into effects: inout Effects) {
+        nextReminder = Instant(nanoseconds: .min)
         // The fence has set this, and `remember` sets it again if sites need it.
         isInUse = !configuration.site.isEmpty || configuration.neverLeads
         remember(into: &effects) { memory in
             memory.supersededAt = 0
             memory.sharedRevision = 0
         }
-        effects.warnings.append("this member is no longer fenced: the restored or forced member is gone, or this member's own cluster is in service")
     }
 
     mutating func remind(now: Instant, into effects: inout Effects) {
@@ -147,17 +152,19 @@ extension SiteTracking {
                 "this member is fenced and serves nothing: the cluster was restored or forced at the address of member \(member.hex)\(address)\(loss). "
                     + "Its data is kept. To keep the recovered cluster, add this member to it again with etcdctl member add, "
                     + "and an empty --data-dir and --wal-dir. "
-                    + "To undo the recovery, stop the recovered members for good, and restart the fenced ones: they resume after 15 seconds, "
+                    + "To undo the recovery, stop the recovered members, and run \(configuration.keepCommand). "
+                    + "If you only stop the recovered members for good, and restart the fenced ones, they resume after 15 seconds, "
                     + "or when their machine has been up for 10 minutes if that is later. "
                     + "See docs/recover/histories.md, \"A member is fenced\""
             )
         }
         guard isShutOut else {
+            let keeping: String = isFencedByTakeover ? "" : "run \(configuration.keepCommand); or "
             return effects.errors.append(
                 "this member is fenced and serves nothing: \(memory.fencedBecause). Its data is kept. To keep the other members' data, replace "
                     + "this member: etcdctl member remove, etcdctl member add, then start it with an empty --data-dir and --wal-dir, and "
-                    + "--initial-cluster-state=existing. To keep this member's data, stop all others, and start it with --force-new-cluster. See "
-                    + "docs/recover/histories.md, \"A member is fenced\""
+                    + "--initial-cluster-state=existing. To keep this member's data, \(keeping)stop all others, and start it with "
+                    + "--force-new-cluster. See docs/recover/histories.md, \"A member is fenced\""
             )
         }
         let cause: String =

@@ -54,6 +54,7 @@ extension Replica {
         own.isLeaderless = isLeaderless
         own.revision = state.store.currentRevision
         own.rivals = sites.memory.rivals
+        own.overruledRivals = sites.memory.overruledRivals
         // A stored fence expires if the recovery does not answer after a restart. Otherwise stopping a mistaken recovery would not undo it.
         // The monotonic clock counts from the boot of the machine.
         let mayFollowPowerCut: Bool = now.nanoseconds < Disputes.machineBootTime.nanoseconds
@@ -110,7 +111,7 @@ extension Replica {
         history.disputes.age(removed: state.membership.removed, term: raft.term, now: now)
         keep(historyEvidence.descent, into: &effects)
         let evidence: Evidence = historyEvidence
-        let texts = VerdictTexts(ownHistory, among: knownMembers)
+        let texts = VerdictTexts(evidence, among: knownMembers, keepCommand: sites.configuration.keepCommand)
         switch history.weigh(evidence, texts, now: now, into: &effects) {
         case .goOn, .wait:
             sites.liftFence(into: &effects)
@@ -125,11 +126,14 @@ extension Replica {
             effects.stopped = true
         case .yielded(let peer):
             let shared: Int64 = history.isProvisional ? state.store.currentRevision : 0
+            sites.noteFence(by: evidence.rivals, into: &effects)
             sites.fence(because: texts.yielded(to: peer), sharedRevision: shared, now: now, into: &effects)
         case .takenOver(let peer, let shared):
+            sites.noteFence(by: evidence.rivals, into: &effects)
             sites.fence(because: texts.takenOver(by: peer), sharedRevision: shared, now: now, into: &effects)
         case .superseded(let peer, let shared):
             history.hasMetRecovery = true
+            sites.noteFence(by: evidence.rivals, into: &effects)
             sites.fence(supersededAt: peer, sharedRevision: shared, now: now, into: &effects)
         }
         reviewStatus(into: &effects)

@@ -66,7 +66,8 @@ package enum ServiceStatus: String, Sendable, CaseIterable {
 extension RequestMethod {
     var kind: ServiceStatus.RequestKind {
         switch self {
-        case .probeSerializable, .watchClients, .probeRoot, .v2Statistics, .siteState, .siteMove, .siteTakeOver, .siteLost, .siteRejoin, .peerState:
+        case .probeSerializable, .watchClients, .probeRoot, .v2Statistics, .siteState, .siteMove, .siteTakeOver, .siteLost, .siteRejoin, .siteKeep,
+            .peerState:
             .control
         default: isFromPeer ? .peer : .client
         }

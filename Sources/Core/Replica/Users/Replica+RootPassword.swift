@@ -87,7 +87,7 @@ extension AuthStore {
         case .authenticate, .probeLinearizable, .probeSerializable, .peerVersion, .peerLeaseKeepAlive, .peerLeaseTimeToLive, .peerLeaseDeadlines,
             .peerPromote,
             .peerHashKV, .peerDowngradeEnabled, .v2, .v2Watch, .v2Statistics, .v2PasswordHash, .siteState, .siteMove, .siteTakeOver, .siteLost,
-            .siteRejoin, .peerState:
+            .siteRejoin, .siteKeep, .peerState:
             return
         case .status where batch.isFromProxy(status: request): return
         // A watch is refused by a message of its stream.

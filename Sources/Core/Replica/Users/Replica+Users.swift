@@ -43,7 +43,7 @@ extension Replica {
             return
         case .children, .search, .top, .authStatus: return
         // `admitSiteCall` checks these, whose request may have a password.
-        case .siteState, .siteMove, .siteTakeOver, .siteLost, .siteRejoin, .peerState: return
+        case .siteState, .siteMove, .siteTakeOver, .siteLost, .siteRejoin, .siteKeep, .peerState: return
         case .status where batch.isFromProxy(status: request): return
         case .leaseGrant, .leaseRevoke, .leaseTimeToLive, .status:
             try state.requireUser(try user(of: request, batch))

@@ -30,6 +30,8 @@ package struct HistoryModel: ExplorableModel, ExplorableScenario {
         case powerCut
         /// Puts the first machine's previous data directory back.
         case undo
+        /// `etcdctl cluster keep` for the side of this machine.
+        case keep(Int)
     }
 
     package let name: String
@@ -65,7 +67,7 @@ package struct HistoryModel: ExplorableModel, ExplorableScenario {
         guard state.stepsTaken < stepsMax else { return [] }
         var steps: [Step] = (0..<Self.machines).map(Step.startOrStop)
         steps += [.startOrStopOthers, .write(at: 0), .write(at: 1), .add(1), .add(3), .cut(from: 0, to: 1), .cut(from: 1, to: 0), .mend]
-        steps += [.isolateFirst, .shareForceFlag, .powerCut, .undo]
+        steps += [.isolateFirst, .shareForceFlag, .powerCut, .undo, .keep(0), .keep(1)]
         if state.disks[4] != nil { steps += [.moveAddress(of: 0, to: 3), .moveAddress(of: 3, to: 0), .moveAddress(of: 4, to: 1)] }
         guard state.histories.count < Self.historiesMax else { return steps }
         steps += [.force(0), .force(1), .wipeFirst, .restoreFirst, .bootImage]
@@ -107,6 +109,8 @@ package struct HistoryModel: ExplorableModel, ExplorableScenario {
         case .undo:
             guard let original = state.original else { return nil }
             next.boot(0, from: original)
+        case .keep(let address):
+            guard next.keepSide(of: address) else { return nil }
         }
         next.stepsTaken += 1
         let serving: [Int] = settle(&next)
@@ -129,7 +133,9 @@ package struct HistoryModel: ExplorableModel, ExplorableScenario {
         for _ in 0..<20 where state.violation == nil {
             let verdicts: [(key: Int, value: Verdict)] = state.verdicts().ordered { $0.key < $1.key }
             state.violation = verdicts.filter { $0.value != .goOn }.compactMap { state.objection(toStopping: $0.key) }.first
-            let changes: [Bool] = verdicts.map { state.obey($0.value, at: $0.key) }
+            state.violation = state.violation ?? verdicts.compactMap { state.objection(toKeptMember: $0.key, getting: $0.value) }.first
+            let earlier: ModelMachines = state
+            let changes: [Bool] = verdicts.map { state.obey($0.value, at: $0.key, decidedIn: earlier) }
             guard !changes.contains(true) else { continue }
             let serving: [Int] = verdicts.filter { $0.value == .goOn && !state.quorum(of: $0.key).isEmpty }.map(\.key)
             let entering: [Int] = serving.filter { !state.inService.contains($0) && state.disks[$0]?.facts.isProvisional == false }
@@ -170,6 +176,7 @@ package struct HistoryModel: ExplorableModel, ExplorableScenario {
             hasher.add([UInt64(disk.history), facts.id.rawValue, facts.directory ?? 0])
             hasher.add(flags: [facts.isBlank, facts.isFenced, disk.hadForceFlag])
             hasher.add([disk.supersededAt?.rawValue ?? 0] + disk.rivals)
+            for fingerprints in [disk.fencedBy, disk.overruledRivals] { hasher.add(fingerprints) }
             hasher.add(facts.descent.encoded())
             for ids in [facts.voters, facts.removed ?? [], disk.forcedOut] { hasher.add(ids.map(\.rawValue).ordered()) }
             hasher.add(disk.addresses.values.map { UInt64($0) }.ordered())

@@ -23,7 +23,7 @@ extension ModelMachines {
     /// Members of the original cluster that were down during a recovery do not undo it.
     func objection(toServing address: Int) -> String? {
         guard let disk = disks[address], disk.history == 0, disk.facts.program == .current, disk.rivals.isEmpty else { return nil }
-        guard inService.isDisjoint(with: quorum(of: address)) else { return nil }
+        guard disk.overruledRivals.isEmpty, inService.isDisjoint(with: quorum(of: address)) else { return nil }
         let reachesRecovery: Bool = dials.contains { link, _ in
             guard link.from == address, inService.contains(link.to), let answerer = disks[link.to] else { return false }
             return histories[answerer.history].isRecovery && !answerer.facts.isBlank

@@ -38,6 +38,7 @@ extension ModelMachines {
         var standing = Standing(own)
         standing.isLeaderless = own.leader == nil
         standing.rivals = disk.rivals
+        standing.overruledRivals = disk.overruledRivals
         standing.supersededAt = disk.supersededAt
         standing.isFlagLeftOver = disk.hadForceFlag
         return disputes.evidence(for: standing, now: end)
@@ -68,8 +69,10 @@ extension ModelMachines {
         return evidence(at: address, among: all).map { HistoryRule.decide($0) }
     }
 
+    func evidence(at address: Int) -> Evidence? { evidence(at: address, among: disks.indices.map(facts)) }
+
     /// Returns whether the member's state has changed.
-    mutating func obey(_ verdict: Verdict, at address: Int) -> Bool {
+    mutating func obey(_ verdict: Verdict, at address: Int, decidedIn earlier: ModelMachines) -> Bool {
         guard var disk = disks[address] else { return false }
         let before: [Bool] = [disk.facts.isFenced, inService.contains(address), running.contains(address)]
         switch verdict {
@@ -82,6 +85,10 @@ extension ModelMachines {
             disk.supersededAt = disk.supersededAt ?? member
             disk.facts.isFenced = true
         case .yielded, .takenOver: disk.facts.isFenced = true
+        }
+        if disk.facts.isFenced {
+            let stored: [UInt64] = disks[address]?.facts.isFenced == true ? disk.fencedBy : []
+            disk.fencedBy = Set(stored + (earlier.evidence(at: address)?.rivals.map(\.fingerprint) ?? [])).ordered()
         }
         disks[address] = disk
         if verdict != .goOn || quorum(of: address).isEmpty { inService.remove(address) }

@@ -14,6 +14,10 @@ package struct ModelMachines {
         var forcedOut: Set<MemberID> = []
         var supersededAt: MemberID?
         var rivals: [UInt64] = []
+        var fencedBy: [UInt64] = []
+        var overruledRivals: [UInt64] = []
+        /// The histories that the operator has really overruled. Only the checks use it.
+        var keptAgainst: Set<Int> = []
         var hadForceFlag: Bool = false
         /// Which history it really belongs to. Only the checks and the stand-in for Raft look at it.
         var history: Int
@@ -139,6 +143,7 @@ package struct ModelMachines {
         disk.facts.id = id
         disk.facts.program = program
         disk.hadForceFlag = false
+        (disk.fencedBy, disk.overruledRivals, disk.keptAgainst) = ([], [], [])
         disk.facts.directory = directory
         disks[address] = disk
         running.insert(address)

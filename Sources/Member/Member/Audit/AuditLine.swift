@@ -63,7 +63,7 @@ enum AuditLine {
             json.field("member", always: MemberID(request.id).hex)
             json.field("peer_urls", list: request.peerURLs)
         case .memberPromote: json.field("member", always: MemberID(try Etcdserverpb.MemberPromoteRequest(decoding: span).id).hex)
-        case .siteState, .siteMove, .siteTakeOver, .siteLost, .siteRejoin:
+        case .siteState, .siteMove, .siteTakeOver, .siteLost, .siteRejoin, .siteKeep:
             let request: Sitepb.SiteRequest = try Sitepb.SiteRequest(decoding: span)
             json.field("login", string: request.user)
             json.field("site", string: request.site)

@@ -1,5 +1,5 @@
 import CommandLine
 
 enum ClusterCommand {
-    static var command: Command { Command("cluster <subcommand>", "The cluster as a whole", children: [ClusterStatus.command]) }
+    static var command: Command { Command("cluster <subcommand>", "The cluster as a whole", children: [ClusterStatus.command, ClusterKeep.command]) }
 }

@@ -63,6 +63,22 @@ final class SiteClient {
         try client.call(method, signed(request), on: client.channel(to: endpoint))
     }
 
+    /// Asks all endpoints at the same time, and does not wait for an endpoint that refuses connections.
+    func callAll(_ method: GRPCMethod, _ request: Sitepb.SiteRequest, at endpoints: [Endpoint]) -> [(
+        Endpoint, Result<Sitepb.SiteResponse, ClientError>
+    )] {
+        var outcomes: [Endpoint: Result<Bytes, GRPCStatus>] = [:]
+        for endpoint in Set(endpoints) {
+            client.channel(to: endpoint).unary(method, signed(request).encoded(), deadline: Clock.now + patience) { outcomes[endpoint] = $0 }
+        }
+        // A given endpoint may belong to a member that is just starting.
+        func isDown(_ endpoint: Endpoint) -> Bool { !given.contains(endpoint) && client.channel(to: endpoint).hasFailedToConnect(mayBeSlow: true) }
+        while !endpoints.allSatisfy({ outcomes[$0] != nil || isDown($0) }) { pause() }
+        return endpoints.compactMap { endpoint in
+            outcomes[endpoint].map { outcome in (endpoint, Result { () throws(ClientError) in try Sitepb.SiteResponse(answer: outcome) }) }
+        }
+    }
+
     private func signed(_ request: Sitepb.SiteRequest) -> Sitepb.SiteRequest {
         var request: Sitepb.SiteRequest = request
         (request.user, request.password) = login

@@ -6,11 +6,14 @@ import dataclasses
 import http.client
 import json
 import re
+import subprocess
 import time
 from collections.abc import Callable
 
+from etcdtest import ctl, paths
+
 from .network import CLIENT_PORT, PEER_PORT, host, peer_url
-from .steps import ALL_MACHINES
+from .steps import ALL_MACHINES, MACHINES
 
 # Longer than a member's own timeout, so that the result of a change is rarely unknown.
 CHANGE_SECONDS = 10
@@ -90,6 +93,13 @@ def service_status(machine: str, seconds: float) -> str:
     except Refused:
         return "silent"
     return "".join(re.findall(r'^etcd_swift_status\{status="(.*)"\} 1$', page.decode(), re.M))
+
+
+def keep_side(machine: str) -> list[str]:
+    """Returns the machines that have kept their data. The call has no JSON form."""
+    command = [str(paths.ETCDCTL), f"--endpoints={host(machine)}:{CLIENT_PORT}", "cluster", "keep", "--yes"]
+    printed = subprocess.run(command, capture_output=True, text=True, env=ctl.environment(), check=False).stdout
+    return [name for name in MACHINES if f"{host(name)}:{CLIENT_PORT} keeps its data" in printed]
 
 
 def hide_split_brain(machines: tuple[str, ...], seconds: float) -> bool:

@@ -41,6 +41,9 @@ class _Drawing:
             self.chance.choices(list(weights), list(weights.values()))[0]()
         if self.stopped and self.chance.random() < 0.7:
             self.emit("start", self.stopped)
+        if self.undoable and self.running and self.chance.random() < 0.3:
+            self.emit("keep", {self.one(self.running)})
+            self.power_cut()
         return parse("; ".join(self.lines))
 
     def weights(self) -> dict:

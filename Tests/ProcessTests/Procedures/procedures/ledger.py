@@ -110,6 +110,10 @@ class Ledger:
         self.disks[name].history.keys.add(key)
         self.disks[name].history.has_acknowledged = True
 
+    def note_kept(self, names: list[str]) -> None:
+        """A side that the operator has kept may serve where etcd's members do not."""
+        self.kept_in_service.update(self.disks[name].history for name in names)
+
     def note_clients(self) -> None:
         for name in self.switched_on():
             if self.fleet.clients.has_written(self.fleet.machines[name]):

@@ -76,6 +76,7 @@ RUNBOOKS = [
     Runbook("drill/dials-production", f"{_STATIC}; drill from=s1; move c1 to=m1; stop m0 m1 m2; start m1; start m0 m2"),
     Runbook("kubeadm/restored-while-cut-off", f"{_GROWN}; isolate m0; restore m0 from=s1; write m0; heal"),
     Runbook("kubespray/undone", f"{_GROWN}; stop m0 m1 m2; restore m0 from=s1; write m0; start m1 m2; undo m0"),
+    Runbook("kubespray/given-up", f"{_GROWN}; stop m0 m1 m2; restore m0 from=s1; write m0; start m1 m2; stop m0; keep m1; start m0 m1 m2", "m1 m2"),
     Runbook("openshift-quorum-restore/undone", f"{_QUORUM_RESTORE}; start m1 m2; undo m0"),
     Runbook("pacemaker/flag-in-a-shared-file", "static m0 m1 m2; clients; flag m0 m1 m2; start m0 m1 m2"),
 ]

@@ -54,13 +54,15 @@ OPTIONS = {
     "flag": set(),
     # Starts the machines with the data and the unit from before their last wipe, restore or forced start.
     "undo": set(),
+    # Runs `etcdctl cluster keep` at the machine. It has no effect in etcd.
+    "keep": set(),
 }
 REQUIRED_OPTIONS = {"as", "at", "from", "to"}
 BOOTSTRAPS = {"static", "kubeadm"}
 MEMBER_CHANGES = {"add", "promote", "remove"}
 REQUESTS = {"write", "snapshot", *MEMBER_CHANGES}
 # After these steps, members may meet that have not met before.
-MEETINGS = {"start", "force", "restore", "boot", "add", "heal", "move", "undo"}
+MEETINGS = {"start", "force", "restore", "boot", "add", "heal", "move", "undo", "keep"}
 UNDOABLE = {"wipe", "restore", "force"}
 # These steps kill the members that they name.
 RESTARTS = {"stop", "start", "wipe", "force", "restore", "boot", "copy", "add", "move", "undo", *BOOTSTRAPS}

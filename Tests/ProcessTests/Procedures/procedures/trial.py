@@ -145,6 +145,10 @@ class _Trial:
 
     def _do(self, step: Step, key: str) -> bool:
         """False if an exception keeps the step from being done."""
+        if step.verb == "keep":
+            self._await_starts()
+            self.ledger.note_kept(calls.keep_side(step.asked))
+            return True
         involved = set()
         if step.verb in REQUESTS:
             involved = {step.asked, *step.machines} if step.verb == "promote" else {step.asked}

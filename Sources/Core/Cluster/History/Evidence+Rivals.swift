@@ -1,0 +1,52 @@
+import EtcdBase
+import EtcdWire
+
+/// How an operator overrules `HistoryRule`: the rules do not get to see the histories against which `etcdctl cluster keep` has decided.
+extension Evidence {
+    /// The other histories with which this member is in contact.
+    package var rivals: [Sitepb.Rival] {
+        let others: [Meeting] = (answers + callers).filter(\.dial.showsOtherHistory)
+        return others.map { meeting in
+            var rival = Sitepb.Rival()
+            rival.fingerprint = meeting.peer.fingerprint
+            rival.address = meeting.encounter.address.map { String($0.prefix(200)) } ?? "member \(meeting.peer.id.hex)"
+            rival.hasTakenOver = meeting.peer.hasTakenOver(from: own)
+            return rival
+        }
+    }
+
+    /// The input of the rules. Split brain is still reported from the full evidence.
+    var withoutOverruledRivals: Evidence {
+        guard !standing.overruledRivals.isEmpty else { return self }
+        func isHeard(_ meeting: Meeting) -> Bool {
+            let isOverruled: Bool = meeting.dial.showsOtherHistory && standing.overruledRivals.contains(meeting.peer.fingerprint)
+            return !isOverruled || meeting.peer.hasTakenOver(from: own)
+        }
+        return Evidence(
+            standing: standing, callers: callers.filter(isHeard), answers: answers.filter(isHeard), lastAnswers: lastAnswers,
+            contradictions: contradictions, isJoiningServingPeers: isJoiningServingPeers)
+    }
+
+    /// What the rules would decide if the operator kept this member's data against `rivals`.
+    package func verdict(overruling rivals: [UInt64]) -> Verdict {
+        var kept: Evidence = self
+        kept.standing.overruledRivals += rivals
+        kept.standing.supersededAt = nil
+        kept.standing.history.isFenced = false
+        return HistoryRule.decide(kept)
+    }
+}
+
+extension [Sitepb.Rival] {
+    /// Anybody can dial under any fingerprint.
+    package static var storedMax: Int { 16 }
+
+    /// Adds the rivals that are not listed yet, and drops the oldest ones if there are too many.
+    package func adding(_ found: [Sitepb.Rival]) -> [Sitepb.Rival] {
+        var all: [Sitepb.Rival] = self
+        for rival in found.prefix(Self.storedMax) where !all.contains(rival) { all.append(rival) }
+        return all.suffix(Self.storedMax)
+    }
+
+    package var addresses: String { Set(map(\.address)).ordered().joined(separator: ", ") }
+}

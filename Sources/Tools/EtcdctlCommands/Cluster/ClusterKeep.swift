@@ -1,0 +1,67 @@
+import CommandLine
+import Doctor
+import EtcdBase
+import EtcdClientCore
+import EtcdPlatform
+import EtcdWire
+
+/// `etcdctl cluster keep`: finds the members of one side, shows the plan, and asks each of them to keep its data.
+struct ClusterKeep {
+    static var command: Command {
+        Command(
+            "keep [options]", "Keep the data of fenced or waiting members, and let them serve again",
+            text: """
+                Overrules the decision that another history of the cluster takes precedence. Give a member of the side to keep in
+                --endpoints. The command also finds that side's other running members, shows what it will do, and asks for
+                confirmation. It needs no quorum, and changes no keys. With authentication enabled, it needs the role root.
+                Stop the other side first, or both sides will serve.
+                """,
+            examples: "etcdctl --endpoints=10.0.0.2:2379 cluster keep",
+            flags: [.bool("yes", "y", "keep this side without asking"), .bool("dry-run", "only show what would be done")]
+        ) { (invocation: Invocation) throws(ExitError) -> Void in
+            guard invocation.arguments.isEmpty else { throw .arguments("this command takes no arguments; give the side to keep in --endpoints") }
+            try ClusterKeep(client: try SiteClient(CommandContext(invocation))).run(invocation)
+        }
+    }
+
+    private let client: SiteClient
+
+    private func run(_ invocation: Invocation) throws(ExitError) {
+        let plan: KeepPlan = try makePlan()
+        client.print(plan.text)
+        try StandardStreams.checkOutput()
+        guard !plan.changing.isEmpty else { return }
+        if invocation.bool("dry-run") { return client.print("Dry run: nothing was changed.") }
+        if !invocation.bool("yes") { try Terminal.confirm("Keep this side's data?", otherwise: "keep this side's data") }
+        for member in plan.changing {
+            do throws(ClientError) { _ = try client.call(.siteKeep, .with { $0.member = member.state.id }, at: member.endpoint) } catch {
+                throw SiteClient.failure("\(member.label): \(SiteClient.text(error)). Run the command again to finish")
+            }
+            client.print("\(member.label) keeps its data.")
+        }
+    }
+
+    private func makePlan() throws(ExitError) -> KeepPlan {
+        var members: [KeepPlan.Member] = []
+        for (endpoint, answer) in ask(client.given) {
+            switch answer {
+            case .success(let response): members.append(KeepPlan.Member(endpoint: endpoint, response: response))
+            case .failure(let error): throw SiteClient.failure("\(endpoint): \(SiteClient.text(error)). Nothing was changed")
+            }
+        }
+        guard let first = members.first else { throw .arguments("--endpoints is empty; give a member of the side to keep") }
+        if let other = members.first(where: { !$0.isOnSameSide(as: first) }) {
+            throw .arguments("\(first.label) and \(other.label) have different data; give only members of the side to keep in --endpoints")
+        }
+        let unasked: [Etcdserverpb.Member] = first.state.listed.filter { listed in !members.contains { $0.state.id == listed.id } }
+        for case (let endpoint, .success(let response)) in ask(unasked.flatMap(\.clientURLs).map { Endpoint($0) }) {
+            let found = KeepPlan.Member(endpoint: endpoint, response: response)
+            if found.isOnSameSide(as: first) { members.append(found) }
+        }
+        return KeepPlan(members)
+    }
+
+    private func ask(_ endpoints: [Endpoint]) -> [(Endpoint, Result<Sitepb.SiteResponse, ClientError>)] {
+        client.callAll(.siteKeep, .with { $0.dryRun = true }, at: endpoints)
+    }
+}

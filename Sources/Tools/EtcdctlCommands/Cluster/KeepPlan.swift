@@ -1,0 +1,66 @@
+import CommandLine
+import EtcdBase
+import EtcdClientCore
+import EtcdWire
+
+/// What `etcdctl cluster keep` is about to do, in words for the operator.
+struct KeepPlan {
+    struct Member {
+        let endpoint: Endpoint
+        let response: Sitepb.SiteResponse
+
+        var state: Sitepb.MemberState { response.state ?? .init() }
+        var label: String { "\(state.listed.first { $0.id == state.id }.map(KeepPlan.name) ?? GoText.hex(state.id)) at \(endpoint)" }
+
+        /// A clone, an old disk image and an empty start all have the original's fingerprint, so the members' lists are compared too.
+        func isOnSameSide(as other: Member) -> Bool {
+            let haveSameOrigin: Bool =
+                response.header?.clusterID == other.response.header?.clusterID && response.fingerprint == other.response.fingerprint
+            let listEachOther: Bool = state.members.contains(other.state.id) && other.state.members.contains(state.id)
+            let isCloneOfOther: Bool = state.id == other.state.id && state.members != other.state.members
+            return haveSameOrigin && listEachOther && !isCloneOfOther && state.blank == other.state.blank
+        }
+    }
+
+    private var members: [Member] = []
+
+    /// A member may have answered at several addresses.
+    init(_ found: [Member]) {
+        for member in found where !members.contains(where: { $0.state.id == member.state.id }) { members.append(member) }
+    }
+
+    var changing: [Member] { members.filter { !$0.response.done } }
+
+    var text: String {
+        let side: [String] = members.map {
+            "  \($0.label) \($0.response.text), and \($0.state.blank ? "is EMPTY" : "has revision \($0.state.revision)")"
+        }
+        let effect: [String] = changing.isEmpty ? ["Nothing to do: no other history stops these members."] : consequences + absentVoters
+        return (["The side to keep:"] + side + effect).joined(separator: "\n")
+    }
+
+    private var consequences: [String] {
+        let addresses: [String] = Set(members.flatMap(\.response.rivals).map(\.address)).ordered()
+        guard !addresses.isEmpty else {
+            return [
+                "The fence will end. An earlier release did not store which history caused it, so run this command again if that history returns."
+            ]
+        }
+        return [
+            "The other side: \(addresses.joined(separator: ", "))",
+            "These members will serve their own data, and the other side will not stop them again. Writes that only the other side has are not copied.",
+            "Stop the other side and move its data away. If it keeps running, clients can get different data from the two sides.",
+        ]
+    }
+
+    private var absentVoters: [String] {
+        let voters: [Etcdserverpb.Member] = members[0].state.listed.filter { !$0.isLearner }
+        let absent: [Etcdserverpb.Member] = voters.filter { voter in !members.contains { $0.state.id == voter.id } }
+        guard !absent.isEmpty else { return [] }
+        let lacksQuorum: Bool = absent.count * 2 >= voters.count
+        let advice: String = lacksQuorum ? " This side needs more voters for a quorum: start them, and run this command again." : ""
+        return ["Voters that were not found on this side: \(absent.map(Self.name).ordered().joined(separator: ", ")).\(advice)"]
+    }
+
+    private static func name(_ member: Etcdserverpb.Member) -> String { member.name.isEmpty ? GoText.hex(member.id) : member.name }
+}

@@ -1,0 +1,116 @@
+"""`etcdctl cluster keep` ends a fence or a wait, and the choice lasts."""
+
+import re
+
+import pytest
+
+from etcdtest import ctl, paths, utl
+from etcdtest.waiting import until
+from test_histories import FORCE, grow, restore, wait_fenced, wait_split_brain
+from test_recoveries import LENIENT, boot, findings, kill, spawn, take_image
+
+
+def keep(members, *flags, code=0):
+    done = utl.run(paths.ETCDCTL, "--endpoints", ",".join(one.address for one in members), "cluster", "keep", *flags, code=code, env=ctl.environment())
+    return done.stdout + done.stderr
+
+
+def follow_the_log(member):
+    arguments = until(lambda: re.search(r"run etcdctl (\S+ cluster keep)", member.log()), member.log)[1].split()
+    return utl.run(paths.ETCDCTL, *arguments, "--yes", env=ctl.environment()).stdout
+
+
+def check_serve(members, value):
+    for member in members:
+        assert until(lambda member=member: member.get(b"k"), member.log) == value
+
+
+@pytest.mark.parametrize("way", ["forced", "restored"])
+def test_the_old_majority_is_kept_through_a_power_cut_and_the_return_of_the_recovery(clusters, tmp_path, way):
+    cluster = clusters("ours", flags=LENIENT)
+    first, old = cluster.members[0], grow(cluster)
+    snapshot = utl.save(first, tmp_path / "snapshot")
+    first.put(b"k", b"old")
+    cluster.same_hash()
+    kill(cluster.members)
+    if way == "forced":
+        first.flags.append(FORCE)
+    else:
+        restore(first, snapshot)
+    first.start().put(b"k", b"recovered")
+    first.flags = [flag for flag in first.flags if flag != FORCE]
+    spawn(old)
+    wait_fenced(*old)
+    assert "have different data" in keep(cluster.members, "--yes", code=128)
+    kill(cluster.members)
+    spawn(old)
+    wait_fenced(*old)
+
+    assert f"The other side: {first.peer_url}" in keep(old[:1], "--dry-run")
+    assert "add --yes" in keep(old[:1], code=128)
+    assert follow_the_log(old[0]).count("keeps its data") == 2
+    check_serve(old, b"old")
+    assert "Nothing to do" in keep(old)
+
+    kill(old)
+    first.start()
+    spawn(old)
+    wait_split_brain(*cluster.members)
+    check_serve(old, b"old")
+    check_serve([first], b"recovered")
+
+
+def test_a_permanent_fence_of_a_single_voter_ends_for_root_only(clusters, tmp_path):
+    cluster = clusters("ours", flags=[*LENIENT, "--bcrypt-cost=4"])
+    first = cluster.members[0]
+    first.put(b"k", b"alone")
+    for user in ("root", "alice"):
+        first.call("UserAdd", name=user, password="secret")
+    first.call("UserGrantRole", user="root", role="root")
+    first.call("AuthEnable")
+    image = take_image(first, tmp_path / "image")
+    as_root = [paths.ETCDCTL, "--endpoints", first.address, "--user=root:secret", "--command-timeout=60s"]
+    utl.run(*as_root, "auth", "disable")
+    others = grow(cluster)
+    first.put(b"k", b"grown")
+    boot(first, image)
+    wait_fenced(first)
+    until(lambda: any(f"says member {other.id:x} at {other.peer_url}" in first.log() for other in others), first.log)
+
+    for login in ([], ["--user=alice:secret"], ["--user=root:wrong"]):
+        keep([first], "--yes", *login, code=1)
+    wait_fenced(first)
+    keep([first], "--yes", "--user=root:secret")
+    utl.run(*as_root, "auth", "disable")
+    first.kill()
+    first.spawn()
+    wait_split_brain(*cluster.members)
+    check_serve([first], b"alone")
+    check_serve(others, b"grown")
+
+
+def test_a_waiting_member_is_kept_while_its_peer_runs(clusters):
+    cluster = clusters("ours", flags=LENIENT)
+    first, (second, third) = cluster.members[0], grow(cluster)
+    first.put(b"k", b"old")
+    cluster.same_hash()
+    kill([first, third])
+    first.forget()
+    first.spawn()
+    until(lambda: "serves no clients" in first.log(), first.log)
+    [cure] = until(lambda: [one["cure"] for one in findings([first]) if one["name"] == "fenced"], "the finding")
+    assert f"--endpoints={first.address} cluster keep" in cure and second.peer_url in cure
+    assert "waits, and is EMPTY" in follow_the_log(first)
+    until(lambda: first.put(b"k", b"new"), first.log)
+    assert second.get(b"k", serializable=True) == b"old"
+
+
+def test_a_minority_with_other_data_is_told_to_force(three, tmp_path):
+    first = three.members[0]
+    first.put(b"k", b"v")
+    snapshot = utl.save(first, tmp_path / "snapshot")
+    first.kill()
+    restore(first, snapshot)
+    first.spawn()
+    until(lambda: first.metric('etcd_swift_status{status="diverged"}') == 1, first.log)
+    until(lambda: FORCE in keep([first], "--dry-run", code=1), first.log)

@@ -28,15 +28,31 @@ struct BackupChoice {
             let instant = parsed.map { ", which is \($0)," } ?? ""
             throw BackupFailure(.storage, "there is no backup of \(moment)\(instant) or before in \(place); the oldest is of \(oldest.time)")
         }
-        let rivals = Self.rivals(of: chosen.cluster, in: backups, by: end)
+        try refuseRivals(of: chosen.cluster, in: backups, by: end)
+        return chosen
+    }
+
+    /// For `--cluster only`. The first backup of a copy looks the same as the first backup after a restore.
+    func requireOneCluster(in backups: [Backup]) throws(BackupFailure) {
+        let namesBackup: Bool = Backup(name: moment, bytes: 0) != nil
+        let clusters: [ClusterID] = Set(backups.map(\.cluster)).ordered()
+        guard clusters.count > 1, !namesBackup else { return }
+        let periods: [String] = clusters.map { "\($0.hex) (\(backups.of($0).first?.time ?? "") to \(backups.of($0).last?.time ?? ""))" }
+        throw BackupFailure(
+            .storage,
+            "\(place) has backups of several clusters: select one with --cluster, or with the Helm value startFromSnapshot.cluster: "
+                + periods.joined(separator: " or "))
+    }
+
+    func refuseRivals(of cluster: ClusterID, in backups: [Backup], by end: Int64) throws(BackupFailure) {
+        let rivals = Self.rivals(of: cluster, in: backups, by: end)
         guard rivals.isEmpty else {
-            let ids = ([chosen.cluster] + rivals).map(\.hex).joined(separator: " or ")
+            let ids = ([cluster] + rivals).map(\.hex).joined(separator: " or ")
             throw BackupFailure(
                 .storage,
                 "several clusters have made backups in \(place) at the same time: select a cluster with --cluster or ETCD_BACKUP_CLUSTER, "
                     + ids)
         }
-        return chosen
     }
 
     /// Other clusters that had a backup by then, and have made one since this cluster has its first.

@@ -13,10 +13,12 @@ struct Catalogue: Equatable {
     var wholeBackups: [Backup] { damaged.isEmpty ? backups : backups.filter { !damaged.contains($0.name) } }
     var periods: [RestorablePeriod] { RestorablePeriod.all(wholeBackups, files) }
 
-    func of(_ cluster: ClusterID) -> Catalogue {
+    func of(_ cluster: ClusterID) -> Catalogue { of(anyOf: [cluster]) }
+
+    func of(anyOf clusters: [ClusterID]) -> Catalogue {
         Catalogue(
-            backups: backups.of(cluster), files: files.filter { $0.cluster == cluster }, marks: marks.filter { $0.cluster == cluster },
-            damaged: damaged)
+            backups: backups.filter { clusters.contains($0.cluster) }, files: files.filter { clusters.contains($0.cluster) },
+            marks: marks.filter { clusters.contains($0.cluster) }, damaged: damaged)
     }
 
     /// Ascending. A revision that went back needs no mark, and so is found among the files of earlier releases too.

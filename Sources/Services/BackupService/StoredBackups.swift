@@ -6,7 +6,8 @@ import Service
 /// `etcd-backup fetch`, and what it shares with `list`.
 enum StoredBackups {
     private static let clusterFlag = CommandFlag(
-        "cluster", nil, .string, "", "ID of the cluster whose backup to use; needed only if several clusters keep backups in the same place")
+        "cluster", nil, .string, "",
+        "IDs of the clusters whose backups may be used, separated by commas; \"only\" fails if several clusters have backups in the same place")
 
     static let identityFlag = CommandFlag("identity", nil, .string, "", "age private key file, for encrypted backups")
 

@@ -110,6 +110,17 @@ import Testing
         #expect(try chosen(from: both, "2026-12-21", of: "1") == both[2])
     }
 
+    @Test func `a copy's newer backup is left out by a list of clusters, and refused by the word only`() throws {
+        let all = backups + [backup("2026-12-21T12:00:00Z", of: 2), backup("2026-12-21T13:00:00Z", of: 3)]
+        func chosen(_ clusters: String, from saved: [Backup]) throws -> Backup? {
+            let choice = BackupChoice(cluster: clusters, place: "here", now: all[4].seconds)
+            return try RestorePoint.all(choice, recording: "", in: Catalogue(backups: saved, files: [], marks: [])).first?.snapshot
+        }
+        #expect(try chosen("1, 2", from: all) == all[3])
+        #expect(try chosen("only", from: backups) == backups[2])
+        #expect(throws: BackupFailure.self) { try chosen("only", from: all) }
+    }
+
     @Test func `of clusters that run at the same time, somebody has to name one`() throws {
         let both = [backups[0], backup("2026-12-21T10:00:00Z", of: 0xbeef), backups[1], backups[2]]
         #expect(refusal(from: both).contains("--cluster or ETCD_BACKUP_CLUSTER, 1 or beef"))

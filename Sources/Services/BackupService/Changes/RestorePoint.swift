@@ -34,9 +34,9 @@ struct RestorePoint {
     /// One, or for a revision all that may differ, the newest first. `recording`: the id of the one that is meant, or empty.
     static func all(_ given: BackupChoice, recording: String, in whole: Catalogue) throws(BackupFailure) -> [RestorePoint] {
         var (choice, catalogue) = (given, whole)
-        if let id = try id(choice.cluster, of: "cluster", among: whole.backups.map(\.cluster.rawValue), choice.place) {
-            (choice.cluster, catalogue) = (ClusterID(id).hex, whole.of(ClusterID(id)))
-        }
+        let clusters: [ClusterID] = try namedClusters(given, among: whole.backups)
+        if !clusters.isEmpty { catalogue = whole.of(anyOf: clusters) }
+        choice.cluster = clusters.count == 1 ? clusters[0].hex : ""
         let breaks = catalogue.breaks(by: choice.now)
         if let id = try id(recording, of: "recording", among: catalogue.files.map(\.recording), choice.place) {
             catalogue.files.removeAll { $0.recording != id }
@@ -48,6 +48,19 @@ struct RestorePoint {
         try point.checkReplacement(choice, catalogue, breaks)
         point.warn(choice, catalogue, breaks)
         return [point]
+    }
+
+    /// Empty if the backup may come from any cluster.
+    private static func namedClusters(_ choice: BackupChoice, among backups: [Backup]) throws(BackupFailure) -> [ClusterID] {
+        guard choice.cluster.trimmed.lowercased() != "only" else {
+            try choice.requireOneCluster(in: backups)
+            return []
+        }
+        let known: [UInt64] = backups.map(\.cluster.rawValue)
+        let ids: [UInt64?] = try choice.cluster.split(separator: ",").map { text throws(BackupFailure) in
+            try id(String(text), of: "cluster", among: known, choice.place)
+        }
+        return ids.compactMap(\.self).map { ClusterID($0) }
     }
 
     /// Nil if none is named. Tables show an id in hexadecimal, and the JSON of etcdctl in decimal.
@@ -91,6 +104,7 @@ struct RestorePoint {
         for backup in backups.reversed() where backup.revision == revision && !points.contains(where: { history($0.snapshot) == history(backup) }) {
             points.append(RestorePoint(snapshot: backup))
         }
+        for point in points { try choice.refuseRivals(of: point.snapshot.cluster, in: backups, by: point.snapshot.seconds) }
         guard points.isEmpty else { return points }
         let ends = periods.flatMap { [$0.first.revision, $0.lastRevision] } + backups.map(\.revision)
         let nearest = [ends.filter { $0 < revision }.max(), ends.filter { $0 > revision }.min()].compactMap { $0.map { "revision:\($0)" } }
@@ -165,18 +179,19 @@ struct RestorePoint {
         } else if let moment {
             warnings.append("no changes are recorded for \(moment); this is the newest backup by then, of \(snapshot.time)")
         }
-        guard moment?.seconds ?? .max >= choice.now else { return }
+        let isNewest: Bool = moment?.seconds ?? .max >= choice.now
+        if let other = catalogue.backups.last(where: { $0.cluster != snapshot.cluster && $0.seconds <= snapshot.seconds }),
+            choice.now - other.seconds < Self.recentBreakSeconds
+        {
+            warnings.append(
+                "the cluster has had a new id since \(other.time), as after a restore or a loss of all data, or a copy of the cluster writes its "
+                    + "backups here too; for the state before, take --cluster \(other.cluster.hex)")
+        }
+        guard isNewest else { return }
         if period == nil, let file = catalogue.files.ends.last(where: { $0.cluster == snapshot.cluster && $0.until / 1000 > snapshot.seconds }),
             file.last > snapshot.revision
         {
             warnings.append("changes up to revision \(file.last) are recorded, but no backup leads to them; this is the backup of \(snapshot.time)")
-        }
-        if choice.cluster.isEmpty, let other = catalogue.backups.last(where: { $0.cluster != snapshot.cluster && $0.seconds <= snapshot.seconds }),
-            choice.now - other.seconds < Self.recentBreakSeconds
-        {
-            warnings.append(
-                "the cluster has had a new id since \(other.time), as after a restore or a loss of all data; for the state before, take "
-                    + "--cluster \(other.cluster.hex)")
         }
         guard let mark = breaks.last(where: { $0.isCertain && $0.cluster == snapshot.cluster }), choice.now - mark.seconds < Self.recentBreakSeconds,
             let end = catalogue.end(before: mark, among: catalogue.periods)

@@ -83,6 +83,7 @@ env:
     "POD_BACKUP_SETTINGS" (include "etcd-swift.backupSettings" .)
     "POD_BACKUP_AT" $source.at
     "POD_BACKUP_CLUSTER" $source.cluster
+    "POD_WRITES_BACKUPS" (and .Values.backup.enabled "true")
     "POD_BACKUP_IDENTITY" (and $source.identitySecret "/etc/etcd/identity/identity")
     "POD_SNAPSHOT_FILE" (and $snapshotClaim (print "/snapshot/" $source.snapshotFilename))) | indent 2 }}
 {{- if $hasPlace }}{{ include "etcd-swift.backupPlaceEnv" . }}{{ end }}

@@ -43,15 +43,14 @@ spec:
           {{- include "etcd-swift.container" . | nindent 10 }}
           command: [/usr/local/bin/etcd-backup, fetch, /tmp/snapshot.db]
           args:
-            {{- range $flag := list "at" "cluster" }}
-            {{- with get $source $flag }}
+            {{- range $flag, $value := dict "at" $source.at "cluster" ($source.cluster | default "only") }}
+            {{- with $value }}
             - {{ printf "--%s=%s" $flag . | replace "$" "$$" | toJson }}
             {{- end }}
             {{- end }}
             {{- if $source.identitySecret }}
             - --identity=/etc/etcd/identity/identity
             {{- end }}
-            {{- if not (or $source.at $source.cluster $source.identitySecret) }} []{{ end }}
           env:
           {{- include "etcd-swift.backupPlaceEnv" . | indent 10 }}
           resources: {{ .Values.backup.resources | default dict | toJson }}

@@ -42,6 +42,8 @@ def test_a_given_password_does_not_overwrite_the_only_copy_of_another(is_install
     secret = render({"auth.rbac.rootPassword": "old"}).one("Secret")
     upgraded = over([secret, *(render() if is_installed else [])], {"auth.rbac.rootPassword": "abc"})
     assert upgraded.one("Secret")["data"] == {"etcd-root-password": "YWJj", "previous-root-passwords": "b2xk"}
+    assert over(upgraded, {"auth.rbac.rootPassword": "other"}).one("Secret")["data"]["previous-root-passwords"] == "b2xkCmFiYw=="
+    upgraded.one("Secret")["data"]["applied-root-password"] = "YWJj"
     assert over(upgraded, {"auth.rbac.rootPassword": "other"}).one("Secret")["data"]["previous-root-passwords"] == "b2xk"
 
 

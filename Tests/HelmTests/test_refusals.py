@@ -71,3 +71,11 @@ def test_the_templates_refuse(settings, message):
 def test_an_upgrade_does_not_restore():
     with pytest.raises(Refused, match="for helm install only"):
         render(RESTORE, {"backup.enabled": True}, flags=("--is-upgrade",))
+
+
+def test_a_pinned_tag_or_digest_is_not_dropped_with_a_parent_charts_image():
+    parent = {"image.repository": "bitnamilegacy/etcd", "image.registry": "images.test"}
+    for given, used in {"0.1.0": "0.1.0", "v3.5.99-swift.0.1.0": "v3.5.99-swift.0.1.0", "3.5.21-debian-12-r6": "latest"}.items():
+        assert render(parent, {"image.tag": given}).pod()["containers"][0]["image"] == f"images.test/etcd-swift:{used}"
+    with pytest.raises(Refused, match=r"set image\.repository=etcd-swift"):
+        render(parent, {"image.digest": "sha256:" + "0" * 64})

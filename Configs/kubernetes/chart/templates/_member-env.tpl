@@ -33,6 +33,10 @@
 {{- $secret := include "etcd-swift.fullname" . | quote }}
 {{- if and $hasRole (not $auth.rbac.existingSecret) }}
 - {name: POD_PREVIOUS_PASSWORDS, valueFrom: {secretKeyRef: {name: {{ $secret }}, key: previous-root-passwords, optional: true}}}
+- {name: POD_APPLIED_PASSWORD, valueFrom: {secretKeyRef: {name: {{ $secret }}, key: applied-root-password, optional: true}}}
+{{- if $auth.rbac.rootPassword }}
+- {name: POD_SECRET_OF_VALUES, value: {{ $secret }}}
+{{- end }}
 {{- end }}
 {{- if include "etcd-swift.drawsPassword" . }}
 - {name: POD_RELEASE, value: {{ quote .Release.Name }}}

@@ -19,6 +19,10 @@
 {{- $ := first . }}
 {{- $prefix := last . }}
 {{- if $.Values.auth.rbac.create }}
+{{- with $.Values.auth.rbac.rootPassword }}
+{{- /* Restarts the pod when the password changes. It is too short to confirm a guess of the password. */}}
+- {name: POD_PASSWORD_CHECKSUM, value: {{ sha256sum . | trunc 4 | quote }}}
+{{- end }}
 - {name: {{ $prefix }}_USER, value: root}
 - {name: {{ $prefix }}_PASSWORD, valueFrom: {{ include "etcd-swift.rootPassword" $ }}}
 {{- end }}
@@ -51,12 +55,26 @@ storageClassName: {{ eq . "-" | ternary "" . | quote }}
 {{- end }}
 {{- end }}
 
+{{- define "etcd-swift.hasUpstreamImage" -}}
+{{- if regexMatch "(^|/)(bitnami|bitnamilegacy|milvusdb)/etcd$" .Values.image.repository }}true{{ end }}
+{{- end }}
+
+{{/* Not empty if the tag is a version of such an image, such as 3.5.25-r1. Any other tag is the user's choice for etcd-swift. */}}
+{{- define "etcd-swift.hasUpstreamTag" -}}
+{{- $isVersion := regexMatch "^v?3([.][0-9]+)*(-debian-[0-9]+)?(-r[0-9]+)?$" (toString .Values.image.tag) }}
+{{- if and (include "etcd-swift.hasUpstreamImage" .) $isVersion }}true{{ end }}
+{{- end }}
+
 {{- define "etcd-swift.container" -}}
 {{- $image := .Values.image }}
 {{- /* A parent chart's values name the image for the bitnami chart, which cannot run here. */}}
-{{- if regexMatch "(^|/)(bitnami|bitnamilegacy|milvusdb)/etcd$" $image.repository }}
+{{- if include "etcd-swift.hasUpstreamImage" . }}
 {{- $registry := eq (toString $image.registry) "docker.io" | ternary "" $image.registry }}
-{{- $image = dict "registry" $registry "repository" "etcd-swift" "tag" "latest" "pullPolicy" $image.pullPolicy }}
+{{- if $image.digest }}
+{{- fail (printf "image.digest is set, but %s cannot run in this chart: set image.repository=etcd-swift, or remove the digest" $image.repository) }}
+{{- end }}
+{{- $tag := include "etcd-swift.hasUpstreamTag" . | empty | ternary $image.tag "latest" }}
+{{- $image = dict "registry" $registry "repository" "etcd-swift" "tag" $tag "pullPolicy" $image.pullPolicy }}
 {{- end }}
 {{- $repository := list ((.Values.global).imageRegistry | default $image.registry) $image.repository | compact | join "/" -}}
 image: {{ print $repository (empty $image.digest | ternary (print ":" $image.tag) (print "@" $image.digest)) | quote }}

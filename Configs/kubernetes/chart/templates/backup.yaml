@@ -34,10 +34,6 @@ spec:
           command: [/usr/local/bin/etcd-backup]
           env:
             - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
-            {{- if .Values.auth.rbac.rootPassword }}
-            {{- /* This changes the template, so that the pod restarts when a given password replaces the generated one. */}}
-            - {name: POD_PASSWORD_SOURCE, value: values}
-            {{- end }}
             - {name: ETCD_BACKUP_ENDPOINTS, value: {{ join "," $endpoints | quote }}}
             - {name: ETCD_BACKUP_LISTEN_URLS, value: "http://0.0.0.0:2381"}
             - {name: ETCD_BACKUP_INTERVAL, value: {{ $backup.interval | quote }}}

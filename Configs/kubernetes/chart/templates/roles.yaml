@@ -30,6 +30,8 @@ subjects: [{kind: ServiceAccount, name: {{ quote .account }}, namespace: {{ quot
 - {apiGroups: [""], resources: [events], verbs: [create]}
 {{- if include "etcd-swift.drawsPassword" . }}
 - {apiGroups: [""], resources: [secrets], resourceNames: [{{ quote $name }}], verbs: [create, patch]}
+{{- else if .Values.auth.rbac.rootPassword }}
+- {apiGroups: [""], resources: [secrets], resourceNames: [{{ quote $name }}], verbs: [patch]}
 {{- end }}
 {{- end }}
 

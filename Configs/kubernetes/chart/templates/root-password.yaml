@@ -35,9 +35,9 @@ metadata:
 type: Opaque
 data:
   etcd-root-password: {{ $password | default (randAlphaNum 32 | b64enc) | quote }}
-  {{- /* A password that is replaced is kept here, unless the release's history has it. The pods use it to give root the new password. */}}
+  {{- /* A password that is replaced is kept here, unless the pods have recorded it or have no Role. The pods use it to give root the new password. */}}
   {{- $previous := dig "data" "previous-root-passwords" "" $present | b64dec | splitList "\n" }}
-  {{- $isOnlyCopy := or (not $members) $hasGenerated }}
+  {{- $isOnlyCopy := and (not $wasRendered) (ne $stored (dig "data" "applied-root-password" "" $present)) }}
   {{- if and $isOnlyCopy (ne $stored $password) }}{{ $previous = append $previous (b64dec $stored) }}{{ end }}
   {{- with compact $previous | uniq }}
   previous-root-passwords: {{ join "\n" . | b64enc | quote }}

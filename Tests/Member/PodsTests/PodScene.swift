@@ -22,7 +22,7 @@ struct PodScene {
             var status = PodMemberStatus(cluster: Self.cluster, id: Self.id(number))
             status.role = number == leader ? .leader : .follower
             status.members = (0..<count).map { .init(id: Self.id($0), pod: $0, isLearner: false, isLinked: true) }
-            place(OwnPod(number: number, uid: "uid", data: status.data, start: .withData, status: status))
+            place(OwnPod(number: number, uid: "uid", data: status.data, start: .withData, status: status, hasBeenReady: true))
         }
     }
 

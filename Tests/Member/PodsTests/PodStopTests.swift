@@ -26,6 +26,16 @@ struct PodStopTests {
         #expect(scene.step(count - 1) == .stop)
     }
 
+    @Test func `a pod that was never ready stops although it does not reach the ready majority`() {
+        var scene = PodScene(serving: 3)
+        scene.unlink(0)
+        scene.unlink(1)
+        scene.terminate(2)
+        #expect(scene.reason(2).hasSuffix("waits for etcd-0, etcd-1"))
+        scene.pods[2]?.hasBeenReady = false
+        #expect(scene.step(2) == .stop)
+    }
+
     @Test func `a signal without a deletion stops the member at once`() {
         var scene = PodScene(serving: 3)
         scene.unlink(1)

@@ -26,6 +26,7 @@ struct PodView: Hashable {
     private let start: PodWorld.Start?
     private let isLeader: Bool
     private let hasLeader: Bool
+    private let hasBeenReady: Bool
     private let linked: Int
 
     init(of number: Int, in world: PodWorld) {
@@ -46,6 +47,7 @@ struct PodView: Hashable {
         start = pod.process.start
         isLeader = world.leader == number
         hasLeader = pod.process.hasLeader
+        hasBeenReady = pod.process.hasBeenReady
         linked = pod.runningDisk.map { world.runningMembers(of: $0.history) & $0.members } ?? 0
     }
 
@@ -74,6 +76,7 @@ struct PodView: Hashable {
         own.staged = staged.map { ClusterID(UInt64($0)) }
         own.isMarkedSuperseded = isMarkedSuperseded
         own.start = podStart
+        own.hasBeenReady = hasBeenReady
         own.terminatedFor = terminating.has(number) ? Self.terminationTime : nil
         return own
     }

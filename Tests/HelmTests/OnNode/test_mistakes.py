@@ -61,11 +61,37 @@ def test_the_rollback_of_a_failed_upgrade_keeps_the_generated_password(etcd, eac
 
 
 def test_a_given_password_also_works_when_helm_cannot_read_the_secret(etcd):
-    for values in ({}, {"auth.rbac.rootPassword": "chosen"}):
+    for values in ({}, {"auth.rbac.rootPassword": "first"}, {"auth.rbac.rootPassword": "chosen"}):
         etcd.kubectl("apply", "--filename=-", text=etcd.rendered(SINGLE | values))
         etcd.connect()
         etcd.settle()
     assert etcd.client.post("auth/authenticate", {"name": "root", "password": "chosen"})["token"]
+
+
+def test_root_gets_a_second_given_password_and_the_first_again_after_a_rollback(etcd):
+    def has_password(password):
+        etcd.connect()
+        etcd.settle()
+        return etcd.client.post("auth/authenticate", {"name": "root", "password": password})["token"]
+
+    etcd.install(SINGLE | {"auth.rbac.rootPassword": "first"})
+    etcd.upgrade({"auth.rbac.rootPassword": "second"})
+    assert has_password("second")
+    etcd.helm("rollback", "etcd", 1)
+    assert has_password("first")
+
+
+def test_another_cluster_domain_stops_the_update_at_the_first_pod_until_it_is_reverted(etcd):
+    etcd.kubectl("apply", "--filename=-", text=etcd.rendered())
+    etcd.connect()
+    etcd.settle()
+    untouched = [etcd.pods()[number]["metadata"]["uid"] for number in (0, 1)]
+    etcd.kubectl("apply", "--filename=-", text=etcd.rendered({"clusterDomain": "corp.example"}))
+    etcd.await_event(2, "svc.cluster.local:2380, but the pod is configured with")
+    assert not is_ready(etcd.pods()[2])
+    etcd.kubectl("apply", "--filename=-", text=etcd.rendered())
+    etcd.settle()
+    assert [etcd.pods()[number]["metadata"]["uid"] for number in (0, 1)] == untouched
 
 
 def test_a_deleted_secret_is_never_replaced_with_another_password(etcd):

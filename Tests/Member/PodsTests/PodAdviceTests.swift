@@ -18,6 +18,50 @@ struct PodAdviceTests {
         #expect(scene.reason(2).hasSuffix("kubectl describe pod etcd-0 etcd-1"))
     }
 
+    @Test func `no recovery is advised while most members run with their data`() {
+        var scene = PodScene(serving: 3)
+        for number in 0..<3 {
+            scene.pods[number]?.status?.role = .leaderless
+            scene.state.pods[number]?.isReady = false
+        }
+        #expect(scene.reason(0).contains("do not reach each other"))
+        #expect(!scene.reason(0).contains("recovery."))
+    }
+
+    @Test func `a second copy of the volumes needs only a new ConfigMap`() {
+        var scene = PodScene(logs: [5])
+        scene.state.record.former = [ClusterID(2)]
+        scene.idle(0, index: 9, cluster: ClusterID(2))
+        scene.pods[0]?.data?.isCopy = true
+        #expect(scene.reason(0).contains("kubectl delete configmap etcd-cluster"))
+        scene.state.record = ClusterRecord()
+        _ = scene.step(0)
+        #expect(scene.step(0) == .restoreCopy)
+    }
+
+    @Test func `a changed peer URL stops an update, but not a restart`() throws {
+        var scene = PodScene(serving: 3)
+        scene.pods[2]?.status?.peerURLChange = .init(stored: "http://old:2380", configured: "http://new:2380")
+        let own = try #require(scene.pods[2])
+        #expect(scene.reason(2).contains("http://old:2380, but the pod is configured with http://new:2380"))
+        #expect(PodRules(set: scene.state, own: own).objectionToReadiness == nil)
+        scene.state.pods[1]?.isOutdated = true
+        #expect(PodRules(set: scene.state, own: own).objectionToReadiness == scene.reason(2))
+    }
+
+    @Test func `a restore uses only the release's own backups`() throws {
+        let (production, staging, restored) = (PodScene.cluster, ClusterID(2), ClusterID(3))
+        var record = PodScene(logs: [5]).state.record
+        #expect(try record.clustersToRestore(.selected, saved: [production, staging], writesBackups: true) == [production])
+        record.reports[0]?.data?.isCopy = true
+        record = try #require(ClusterRecord(fields: record.replacingAll(with: staging).replacingAll(with: restored).fields))
+        #expect(try record.clustersToRestore(.selected, saved: [staging, restored, production], writesBackups: true) == [staging, restored])
+        #expect(try record.clustersToRestore(.latest, saved: [staging, restored, production], writesBackups: true) == [restored])
+        #expect((try? record.clustersToRestore(.latest, saved: [production], writesBackups: true)) == nil)
+        #expect(try ClusterRecord().clustersToRestore(.latest, saved: [production], writesBackups: true) == [production])
+        #expect((try? ClusterRecord().clustersToRestore(.latest, saved: [production, staging], writesBackups: true)) == nil)
+    }
+
     @Test func `one pod names the step for a lost node`() {
         var scene = PodScene(serving: 3)
         scene.state.pods[0] = .init(uid: "new", isUnschedulable: true)

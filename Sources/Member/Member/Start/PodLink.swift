@@ -78,6 +78,7 @@ package final class PodLink: Sendable {
         var status = PodMemberStatus(cluster: cluster, id: id)
         status.role = Self.role(replica)
         status.removed = Set(replica.removedMembers)
+        status.peerURLChange = settings.change(from: replica.members.first { $0.id == id }?.peerURLs ?? [])
         status.members = replica.members.map { member in
             let pod: Int? = settings.pod(at: member.peerURLs)
             return .init(id: member.id, pod: pod, isLearner: member.isLearner, isLinked: member.id == id || isLinked(member.id))

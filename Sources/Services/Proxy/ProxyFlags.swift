@@ -43,7 +43,7 @@ enum ProxyFlags {
     private static let connecting = [
         CommandFlag(
             "endpoints-auto-sync-interval", nil, .duration, "0s",
-            "how often to refresh the member list; 0: never; if not given, etcd-proxy uses 5s, with voters missing from --endpoints as a fallback"),
+            "how often to refresh the member list; 0: never; if not given: 5s, and voters missing from --endpoints are only a fallback"),
         CommandFlag("cacert", nil, .string, "", "CA file for verifying the members' certificates; also ETCD_PROXY_CACERT"),
         CommandFlag("cert", nil, .string, "", "certificate with which the proxy connects to members; also ETCD_PROXY_CERT"),
         CommandFlag("key", nil, .string, "", "private key of --cert; also ETCD_PROXY_KEY"),

@@ -69,7 +69,7 @@ struct MemberSource: Sendable {
         }
         guard records != nil || !client.endpoints.isEmpty else { throw UsageError("--endpoints is empty: name at least one member") }
         self.isUpstreamCommand = isUpstreamCommand
-        followsIfAdvertised = !isUpstreamCommand && !flags.isSet("endpoints-auto-sync-interval")
+        followsIfAdvertised = !flags.isSet("endpoints-auto-sync-interval")
         refreshInterval = followsIfAdvertised ? .seconds(5) : flags.duration("endpoints-auto-sync-interval")
     }
 

@@ -125,7 +125,7 @@ enum ProxyFlags {
 
     private static let logging = [
         CommandFlag("debug", nil, .bool, "false", "log more"),
-        CommandFlag("enable-pprof", nil, .bool, "false", "without effect: use perf"),
+        CommandFlag("enable-pprof", nil, .bool, "false", "serve the proxy's CPU profiles and thread stacks under /debug/pprof/"),
         CommandFlag("experimental-enable-grpc-logging", nil, .bool, "false", "without effect"),
     ]
 }

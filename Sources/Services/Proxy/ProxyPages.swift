@@ -3,12 +3,14 @@ import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
 import EtcdPlatform
+import Service
 
 /// Plain requests: the proxy's own pages, and all others for the members. Loop's thread.
 final class ProxyPages: HTTPService {
     private let mode: ProxySettings.Mode
     private let isReadOnly: Bool
     private let mayForwardJSON: Bool
+    private let servesProfiles: Bool
     private let directory: MemberDirectory
     private let metrics: ProxyMetrics
     private let reverse: ReverseProxy
@@ -22,6 +24,7 @@ final class ProxyPages: HTTPService {
         mode = settings.mode
         isReadOnly = settings.relay.isReadOnly
         mayForwardJSON = settings.mayForwardJSON
+        servesProfiles = settings.servesProfiles
         directory = reverse.directory
         self.metrics = metrics
         self.reverse = reverse
@@ -41,6 +44,9 @@ final class ProxyPages: HTTPService {
         // A console takes these requests first.
         case "/ui", "/ui/": server.respond(stream, status: 404, headers: ConsolePages.turnedOff.headers, body: ConsolePages.turnedOff.body)
         case "/v2/config/local/proxy" where mode == .http: answerMembers(stream, request)
+        case let path where path.hasPrefix(ProfilePages.path) && servesProfiles: ProfilePages.answer(request, PageReply(stream, server))
+        // As in etcd, only the HTTP proxy relays the members' profiles.
+        case let path where path.hasPrefix(ProfilePages.path) && mode == .grpc: PageReply(stream, server).sendText(404, PageReply.notFoundText)
         default: forward(stream, request)
         }
     }

@@ -25,6 +25,7 @@ extension ProxySettings {
         members.peers = peers
         members.refreshInterval = max(role.refreshInterval, .seconds(1))
         self.init(mode: .http, listenURLs: flags.listenClientURLs, members: members)
+        servesProfiles = flags.enablePprof
         metricsURLs = flags.listenMetricsURLs
         self.security = flags.clientSecurity
         selfSignedYears = flags.selfSignedYears

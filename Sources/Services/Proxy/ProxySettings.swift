@@ -41,6 +41,7 @@ struct ProxySettings: Sendable {
     /// Settings that are ignored, for the log.
     var warnings: [String] = []
     var logLevel = LogLevel.info
+    var servesProfiles: Bool = false
     var readyNotice: String = ""
 
     var isUpstreamCommand: Bool { members.isUpstreamCommand }
@@ -82,6 +83,7 @@ struct ProxySettings: Sendable {
             throw Self.mistake("metrics-addr", url.text, "https needs --cert-file and --key-file, or --auto-tls")
         }
         certificateDirectory = (flags.text("data-dir").isEmpty ? "." : flags.text("data-dir")) + "/fixtures/proxy"
+        servesProfiles = flags.bool("enable-pprof")
         if flags.bool("debug") { logLevel = .debug }
         readyNotice = flags.text("ready-notice")
         setLimits(flags)

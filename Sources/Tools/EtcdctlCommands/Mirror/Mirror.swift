@@ -78,6 +78,11 @@ final class Mirror {
         if prunes { return try delete { !present.contains($0) } }
         guard !gone.isEmpty else { return }
         try checkForRestore()
+        guard !history.lacksStatus else {
+            return MirrorEnd.say(
+                "the source no longer has \(KeyText.count(gone.count)), which the destination keeps: the source denies this user its status, so "
+                    + "a restore cannot be ruled out. To delete such keys, use --prune")
+        }
         try delete(where: gone.contains)
     }
 

@@ -12,6 +12,9 @@ struct SourceHistory {
     /// A lower bound of the log index minus the revision, for all states after `revision`.
     private var idleEntries: Int64 = .min
 
+    /// The source has rejected the request for its status, so a restore with a revision bump cannot be told from a compaction.
+    var lacksStatus: Bool { idleEntries == .min }
+
     /// Whether the source has been restored since the last call. `range` contains keys that the mirror may read.
     mutating func checkForRestore(of source: MirrorEnd, reading range: KeyRange) throws(ClientError) -> Bool {
         // The index is read before the revision, which makes their difference a lower bound.

@@ -89,11 +89,11 @@ def test_profiles_are_served_where_etcd_serves_them(clusters, kind, flags):
 
 @pytest.mark.parametrize("mode", ["grpc", "http"])
 def test_a_proxy_serves_its_own_profiles(profiled, pprof, mode):
-    with Proxy(mode, [profiled], "--enable-pprof").start() as proxy:
+    with Proxy(mode, [profiled.address], "--enable-pprof").start() as proxy:
         assert "ProxyServer.run" in stacks(proxy)
         assert "Type: cpu" in pprof(proxy, "profile?seconds=1", "-top")
 
 
 def test_a_grpc_proxy_without_the_flag_does_not_expose_the_members_profiles(profiled):
-    with Proxy("grpc", [profiled]).start() as proxy:
+    with Proxy("grpc", [profiled.address]).start() as proxy:
         assert http(f"{proxy.endpoint}/debug/pprof/goroutine?debug=2")[0] == 404

@@ -84,7 +84,7 @@ import Testing
     @Test func `a file with a precondition imports the version that keeps its message`() {
         for file in table.files
         where !["EtcdBase", "wire-generator"].contains(file.module) && !file.imports.contains(where: { $0.module == "EtcdBase" }) {
-            #expect(!file.lines.contains { $0.contains("precondition") }, "\(file.path) must import EtcdBase")
+            #expect(!file.lines.contains { $0.contains("precondition(") || $0.contains("preconditionFailure(") }, "\(file.path) must import EtcdBase")
         }
     }
 

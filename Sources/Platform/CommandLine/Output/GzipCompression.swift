@@ -2,7 +2,7 @@ import CEtcdSystem
 import EtcdBase
 
 /// Compresses data that is in memory as a whole.
-package enum Gzip {
+package enum GzipCompression {
     package static func compress(_ plain: [UInt8]) -> [UInt8] {
         var stream = unsafe z_stream()
         // Adding 16 to the window's 15 bits selects the gzip header.

@@ -103,6 +103,17 @@ static void print_frame(uintptr_t address) {
     }
 }
 
+/// Reading the names may take too long on an overloaded machine or a slow disk. `addr2line` can then find them from this line.
+static void print_addresses(const stacks_trace *trace) {
+    char list[480] = "";
+    size_t length = 0;
+    const size_t address_bytes_max = 20;
+    for (int index = 0; index < trace->count && length + address_bytes_max < sizeof list; index++) {
+        if (symbols_is_own_code(trace->frames[index])) length += snprintf(list + length, sizeof list - length, " 0x%" PRIxPTR, trace->frames[index]);
+    }
+    print_line("addresses:%s", list);
+}
+
 static void print_stack(const stacks_trace *trace, const char *state) {
     print_empty_line();
     print_line("thread %d \"%s\"%s:", trace->thread, trace->thread_name, trace->is_blocked ? " (not responding)" : state);
@@ -147,6 +158,7 @@ void report_write(const siginfo_t *signal, const ucontext_t *context) {
     free_one_descriptor();
     stacks_trace trace;
     unwind_stack(context, &trace);
+    print_addresses(&trace);
     print_stack(&trace, is_from_outside(signal) ? "" : " (crashed)");
     print_other_threads(is_from_outside(signal));
     print_empty_line();

@@ -89,6 +89,11 @@ def test_the_core_is_dumped_as_it_would_be_without_the_report(failure, tmp_path)
     assert wait_status("namedThread") == wait_status("withoutReport")
 
 
+def test_the_addresses_give_the_names_if_a_report_is_cut_short():
+    addresses = re.search(r"\naddresses: (.*)\n\nthread", probe("overflow").stderr)[1].split()
+    assert "Failure.provoke()" in subprocess.check_output(["addr2line", "-f", "-e", PROBE, *addresses], text=True)
+
+
 def test_two_threads_that_fail_together_give_one_report():
     def report_with_both():
         done = probe("failedCheck", "twoThreads")

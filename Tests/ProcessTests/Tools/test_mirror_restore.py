@@ -2,6 +2,7 @@
 
 import contextlib
 import shutil
+import signal
 
 import pytest
 
@@ -48,3 +49,22 @@ def test_newer_keys_are_deleted_only_with_prune(clusters, tmp_path, kind, flags,
         assert (destination.get(b"m/changed"), destination.get(b"outside")) == (b"old", b"kept")
         put(source, b"m/later", b"value")
         until(lambda: destination.get(b"m/later"), output.read_text)
+
+
+def test_a_restore_is_noticed_after_the_source_has_passed_the_mirrors_revision_and_compacted(clusters, member, tmp_path):
+    destination, output = clusters("ours").any(), tmp_path / "output"
+    put(member, b"m/old", b"value")
+    snapshot = save(member, tmp_path / "snapshot")
+    with running([member], output, "make-mirror", "--prefix=m/", destination.address) as mirror:
+        put(member, b"m/added", b"only copy")
+        until(lambda: destination.get(b"m/added"), output.read_text)
+        mirror.send_signal(signal.SIGSTOP)
+        member.kill()
+        shutil.rmtree(member.data)
+        restore(paths.OUR_UTL, snapshot, member)
+        with contextlib.closing(Client(member.start().address)) as client:
+            for _ in range(10):
+                client.call("Compact", revision=client.call("Put", key=b"other").header.revision)
+        mirror.send_signal(signal.SIGCONT)
+        assert mirror.wait(PATIENCE) == 1 and "--prune" in output.read_text(), output.read_text()
+    assert destination.get(b"m/added") == b"only copy"

@@ -1,5 +1,7 @@
 import EtcdBase
 import EtcdClientCore
+import EtcdHTTP
+import EtcdPlatform
 import EtcdWire
 
 /// Detects that a mirror's source was restored, even if the restore has raised the revision and therefore looks like a compaction.
@@ -12,6 +14,10 @@ struct SourceHistory {
     /// A lower bound of the log index minus the revision, for all states after `revision`.
     private var idleEntries: Int64 = .min
 
+    /// Zero while it is not known.
+    private var clusterID: UInt64 = 0
+    private var origin: UInt64 = 0
+
     /// The source has rejected the request for its status, so a restore with a revision bump cannot be told from a compaction.
     var lacksStatus: Bool { idleEntries == .min }
 
@@ -22,10 +28,28 @@ struct SourceHistory {
         var options = GetOptions()
         options.countOnly = true
         let current: Int64 = try source.ask { client throws(ClientError) in try client.get(range, options) }.header.revision
-        let isRestored: Bool = current < revision || status.map(hasTooFewEntries) == true
+        let hasOtherID: Bool = Self.update(&clusterID, to: status?.header?.clusterID ?? 0)
+        let hasOtherOrigin: Bool = Self.update(&origin, to: try source.ask(Self.origin))
+        let isRestored: Bool = hasOtherID || hasOtherOrigin || current < revision || status.map(hasTooFewEntries) == true
         revision = current
         idleEntries = status.map { saturatingDifference(Int64(clamping: $0.raftAppliedIndex), current) } ?? .min
         return isRestored
+    }
+
+    /// Returns whether a known value has changed.
+    private static func update(_ known: inout UInt64, to seen: UInt64) -> Bool {
+        guard seen != 0 else { return false }
+        let earlier: UInt64 = exchange(&known, with: seen)
+        return earlier != 0 && earlier != seen
+    }
+
+    /// Identifies the data with which the source began, even after new writes have passed the old revision. Upstream etcd does not report it.
+    private static func origin(_ client: EtcdClient) throws(ClientError) -> UInt64 {
+        var outcome: Result<Bytes, GRPCStatus>?
+        client.channel.unary(.status, TrackedCall.statusRequest, deadline: min(client.deadline, Clock.now + .seconds(30))) { outcome = $0 }
+        while outcome == nil { client.loop.turn() }
+        if case .failure(let status) = outcome, status.isPassing { throw ClientError(status: status) }
+        return outcome.flatMap { try? Etcdserverpb.StatusResponse(answer: $0) }?.lineage?.origin ?? 0
     }
 
     private func hasTooFewEntries(_ status: Etcdserverpb.StatusResponse) -> Bool {

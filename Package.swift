@@ -264,7 +264,7 @@ let wrappedFunctions: [String] = [
     "pthread_create", "fsync", "fdatasync", "__register_frame_info", "__deregister_frame_info", "_swift_stdlib_reportFatalError",
     "_swift_stdlib_reportFatalErrorInFile",
 ]
-let stacksLinking: [LinkerSetting] = [.linkedLibrary("backtrace"), .unsafeFlags(wrappedFunctions.flatMap { ["-Xlinker", "--wrap=\($0)"] })]
+let stacksLinking: [LinkerSetting] = [.unsafeFlags(wrappedFunctions.flatMap { ["-Xlinker", "--wrap=\($0)"] })]
 let stacks = Target.target(name: "CStacks", path: "Sources/CLibraries/CStacks", linkerSettings: stacksLinking)
 
 // The module maps in `Sources/CLibraries`, and the libraries that each one needs. SwiftPM passes each library to the linker once.

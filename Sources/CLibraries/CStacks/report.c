@@ -96,7 +96,7 @@ static void print_member(void) {
 static void print_frame(uintptr_t address) {
     const char *name = stacks_function_name(address);
     // On a damaged stack, any other address may be data.
-    if (name || symbols_is_own_code(address)) {
+    if (symbols_is_own_code(address)) {
         print_line("  0x%08" PRIxPTR " %s", address, name ? name : "(unknown)");
     } else {
         print_line("  (unknown)");

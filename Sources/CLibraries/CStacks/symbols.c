@@ -1,44 +1,58 @@
 // Reads what the executable says about itself: its function names and its build ID.
 #include "internal.h"
 
+#include <fcntl.h>
 #include <link.h>
+#include <string.h>
 #include <sys/auxv.h>
+#include <sys/mman.h>
 #include <unistd.h>
-
-// GCC's libbacktrace, which gets its memory from mmap and not from malloc. Its header is in a directory that only GCC searches.
-struct backtrace_state;
-typedef void (*error_callback)(void *data, const char *message, int code);
-typedef void (*symbol_callback)(void *data, uintptr_t address, const char *name, uintptr_t start, uintptr_t size);
-struct backtrace_state *backtrace_create_state(const char *file, int threaded, error_callback failed, void *data);
-int backtrace_syminfo(struct backtrace_state *state, uintptr_t address, symbol_callback found, error_callback failed, void *data);
 
 // The linker defines these.
 extern const ElfW(Ehdr) __ehdr_start;
 extern const char etext[];
 
-static _Atomic(struct backtrace_state *) symbol_table;
-
 bool symbols_is_own_code(uintptr_t address) { return address > (uintptr_t)&__ehdr_start && address < (uintptr_t)etext; }
 
-static void ignore_error(void *data, const char *message, int code) {}
-
-static void keep_name(void *data, uintptr_t address, const char *name, uintptr_t start, uintptr_t size) { *(const char **)data = name; }
-
 /// The link in /proc still leads to the running executable after an upgrade has replaced the file.
-static const char *executable_path(void) {
-    const char *link = "/proc/self/exe";
-    return access(link, R_OK) == 0 ? link : (const char *)getauxval(AT_EXECFN);
+static int open_executable(void) {
+    int file = open("/proc/self/exe", O_RDONLY | O_CLOEXEC);
+    return file >= 0 ? file : open((const char *)getauxval(AT_EXECFN), O_RDONLY | O_CLOEXEC);
+}
+
+/// Maps the whole file at the first call, because the kernel does not load the symbol table. Returns NULL if that fails.
+static const char *executable_file(void) {
+    static _Atomic(const char *) mapped;
+    if (mapped) return mapped;
+    int file = open_executable();
+    if (file < 0) return NULL;
+    ElfW(Ehdr) header;
+    bool is_this_program = read(file, &header, sizeof header) == sizeof header && memcmp(&header, &__ehdr_start, sizeof header) == 0;
+    const char *start = is_this_program ? mmap(NULL, lseek(file, 0, SEEK_END), PROT_READ, MAP_PRIVATE, file, 0) : MAP_FAILED;
+    close(file);
+    if (start != MAP_FAILED) mapped = start;
+    return mapped;
+}
+
+/// A report needs few names, so a linear search is faster than building an index.
+static const ElfW(Sym) *function_at(uintptr_t address, const ElfW(Sym) *symbols, size_t count) {
+    for (const ElfW(Sym) *symbol = symbols; symbol < symbols + count; symbol++) {
+        if (address - symbol->st_value < symbol->st_size && ELF64_ST_TYPE(symbol->st_info) == STT_FUNC) return symbol;
+    }
+    return NULL;
 }
 
 const char *stacks_function_name(uintptr_t address) {
-    struct backtrace_state *table = symbol_table;
-    if (!table) {
-        table = backtrace_create_state(executable_path(), true, ignore_error, NULL);
-        symbol_table = table;
+    const char *file = symbols_is_own_code(address) ? executable_file() : NULL;
+    if (!file) return NULL;
+    uintptr_t load_offset = __ehdr_start.e_type == ET_DYN ? (uintptr_t)&__ehdr_start : 0;
+    const ElfW(Shdr) *sections = (const ElfW(Shdr) *)(file + __ehdr_start.e_shoff);
+    for (const ElfW(Shdr) *table = sections; table < sections + __ehdr_start.e_shnum; table++) {
+        if (table->sh_type != SHT_SYMTAB) continue;
+        const ElfW(Sym) *symbol = function_at(address - load_offset, (const ElfW(Sym) *)(file + table->sh_offset), table->sh_size / sizeof *symbol);
+        return symbol ? file + sections[table->sh_link].sh_offset + symbol->st_name : NULL;
     }
-    const char *name = NULL;
-    if (table) backtrace_syminfo(table, address, keep_name, ignore_error, &name);
-    return name;
+    return NULL;
 }
 
 static size_t padded(size_t size) { return (size + 3) & ~(size_t)3; }

@@ -63,7 +63,7 @@ def test_the_code_has_no_call_that_the_unit_forbids():
     own |= imported(of_chart) - {"chown"}
     by_number = {name for file in sources.glob("CLibraries/*/*.[ch]") for name in re.findall(r"\bSYS_(\w+)", file.read_text())}
     linked = manifest.linked_libraries()
-    archives = [subprocess.check_output(["clang", f"-print-file-name=lib{name}.a"], text=True).strip() for name in linked | {"re2", "backtrace"}]
+    archives = [subprocess.check_output(["clang", f"-print-file-name=lib{name}.a"], text=True).strip() for name in linked | {"re2"}]
     runtime = pathlib.Path(shutil.which("swiftc")).resolve().parents[1] / "lib/swift_static/linux"
     libraries = imported([*archives, runtime / "libswiftCore.a", runtime / "libswift_Concurrency.a"])
     assert "fdatasync" in own and "futex" in by_number and "msync" in libraries

@@ -76,6 +76,23 @@ def test_a_bundle_needs_no_quorum_and_lists_what_is_missing(three):
     assert "--enable-pprof" in missing
 
 
+def test_root_gets_the_member_list_without_a_quorum(clusters):
+    survivor, lost = clusters("ours", "ours", flags=["--bcrypt-cost=4"]).members
+    survivor.call("UserAdd", name="root", password="planted-password")
+    survivor.call("UserGrantRole", user="root", role="root")
+    survivor.call("AuthEnable")
+    lost.kill()
+    files = bundle(survivor.endpoint, "--user=root:planted-password")
+    assert [name for name, content in files.items() if name.endswith("state.json") and lost.peer_url.encode() in content]
+    assert not [name for name, content in files.items() if b"planted" in content]
+
+
+def test_pages_come_from_a_members_separate_http_port(stopped):
+    pages = f"http://127.0.0.1:{free_port()}"
+    stopped.flags += ["--listen-client-http-urls", pages]
+    assert files_of(stopped, bundle(f"{stopped.start().endpoint},{pages}")) == OF_EVERY_MEMBER | {"timeline.json"}
+
+
 def test_a_bundle_says_which_files_have_key_prefixes(member):
     etcdctl(member.endpoint, "quota", "set", "/tenant/", "--keys=10")
     files = bundle(member.endpoint)

@@ -10,7 +10,8 @@ import EtcdWire
 /// It requests only pages that contain no secrets. For example, upstream etcd shows its command line in `/debug/vars`, and the arguments of
 /// functions in `goroutine?debug=2`.
 package final class BundleCollector {
-    private typealias Source = (directory: String, address: Examination.Address)
+    /// A member may serve its HTTP pages at another address than gRPC (`--listen-client-http-urls`).
+    private typealias Source = (directory: String, address: Examination.Address, pages: Examination.Address)
 
     private static let sampleSecondsMax: Int64 = 30
     private static let pageBytesMax: Int = 32 << 20
@@ -51,10 +52,13 @@ package final class BundleCollector {
             guard member != nil || !isSecondAddress(address) else { continue }
             let directory: String = "\(sources.count + 1)-\(Self.fileName(member?.label ?? address.endpoint.target))"
             bundle.sources[directory] = address.endpoint.text
-            sources.append((directory, address))
+            let pages: Examination.Address? = ([address] + examination.addresses).first { other in
+                member.map { other.members == [$0.id] } == true && other.failures[.metrics] == nil
+            }
+            sources.append((directory, address, pages ?? address))
         }
         for member in members where member.listed.clientURLs.isEmpty && examination.route(to: member.id) == nil {
-            bundle.missing["member \(member.label)"] = "no client URL is known; if the member is running, add it to --endpoints"
+            bundle.missing["member \(member.label)"] = "it has not answered at any endpoint, and its client URL is not known"
         }
         return sources
     }
@@ -81,12 +85,21 @@ package final class BundleCollector {
             call(.status, on: channel, returning: Etcdserverpb.StatusResponse.self, as: "status.json", from: source)
             call(.memberList, on: channel, returning: Etcdserverpb.MemberListResponse.self, as: "members.json", from: source)
         }
+        fetchStateWithoutLogin(from: source)
         fetch("/version", as: "version.json", from: source)
         fetch("/metrics", as: "metrics-1.txt", from: source)
         fetch(ClusterTimeline.path, as: "timeline.json", from: source, ifAbsent: "upstream members keep no timeline") { page in
             // The details of events contain keys and user names.
             (try? MemberTimeline(json: page.span)).map { MemberTimeline(member: $0.member, isPartial: true, events: $0.events).json }
         }
+    }
+
+    /// etcd-swift members check this call's password themselves, so it gives their state and member list even without a quorum.
+    private func fetchStateWithoutLogin(from source: Source) {
+        let login: ClientConfiguration = examination.client.configuration
+        guard examination.facts.listFailure != nil, !login.user.isEmpty, let channel = channels(to: source.address.endpoint).last else { return }
+        let request: Sitepb.SiteRequest = .with { ($0.user, $0.password) = (login.user, login.password) }
+        call(.siteState, request.encoded(), on: channel, returning: Sitepb.SiteResponse.self, as: "state.json", from: source)
     }
 
     private func fetchProfiles(from source: Source, seconds: Int64) {
@@ -108,12 +121,11 @@ package final class BundleCollector {
     }
 
     private func call<Response: WireMessage>(
-        _ method: GRPCMethod, on channel: Channel, returning: Response.Type, as name: String, from source: Source
+        _ method: GRPCMethod, _ request: Bytes = Bytes(), on channel: Channel, returning: Response.Type, as name: String, from source: Source
     ) {
         let path: String = "\(source.directory)/\(name)"
         openRequests += 1
-        // The requests of both methods have no required fields.
-        channel.unary(method, Etcdserverpb.StatusRequest().encoded(), deadline: Clock.now + examination.patience) { [self] outcome in
+        channel.unary(method, request, deadline: Clock.now + examination.patience) { [self] outcome in
             openRequests -= 1
             do throws(ClientError) {
                 bundle.add(path, try Response(answer: outcome).json())
@@ -129,8 +141,8 @@ package final class BundleCollector {
         content: @escaping (Bytes) -> [UInt8]? = { $0.array }
     ) {
         let path: String = "\(source.directory)/\(name)"
-        guard case .tcp = source.address.endpoint.place, let url = source.address.url else {
-            bundle.missing[path] = "\(source.address.endpoint) is not a TCP address"
+        guard case .tcp = source.pages.endpoint.place, let url = source.pages.url else {
+            bundle.missing[path] = "\(source.pages.endpoint) is not a TCP address"
             return
         }
         var request = HTTP1ClientRequest("GET", target)
@@ -143,7 +155,10 @@ package final class BundleCollector {
             case .failure(let failure): bundle.missing[path] = failure.reason
             case .success(let page):
                 if page.status == 200, let bytes = content(page.body) { return bundle.add(path, bytes) }
-                bundle.missing[path] = (page.status == 404 ? hint : nil) ?? "unexpected response with HTTP status \(page.status)"
+                let hasPages: Bool = source.pages.failures[.metrics] == nil
+                let absence: String? =
+                    hasPages ? hint : "this address serves no HTTP pages; add the member's --listen-client-http-urls to --endpoints"
+                bundle.missing[path] = (page.status == 404 ? absence : nil) ?? "unexpected response with HTTP status \(page.status)"
             }
         }
     }

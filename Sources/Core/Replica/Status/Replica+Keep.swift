@@ -39,7 +39,9 @@ extension Replica {
         }
         switch evidence.verdict(overruling: rivals.map(\.fingerprint)) {
         case .goOn: break
-        case .wait(.restoredDifferently): throw .site("the members with this data are not a majority. \(Self.forceAdvice)", mayPass: false)
+        case .wait(.restoredDifferently):
+            let advice: String = "If other members have the same data, start them. Otherwise this member must continue alone. \(Self.forceAdvice)"
+            throw .site("the running members with this data are not a majority. \(advice)", mayPass: false)
         default: throw .site("this member's own peers reject it, as its log explains. \(Self.forceAdvice)", mayPass: false)
         }
     }

@@ -2,6 +2,7 @@ import CommandLine
 import Doctor
 import EtcdBase
 import EtcdClientCore
+import EtcdHTTP
 import EtcdPlatform
 import EtcdWire
 
@@ -46,7 +47,7 @@ struct ClusterKeep {
         for (endpoint, answer) in ask(client.given) {
             switch answer {
             case .success(let response): members.append(KeepPlan.Member(endpoint: endpoint, response: response))
-            case .failure(let error): throw SiteClient.failure("\(endpoint): \(SiteClient.text(error)). Nothing was changed")
+            case .failure(let error): throw SiteClient.failure("\(endpoint): \(Self.reason(error)). Nothing was changed")
             }
         }
         guard let first = members.first else { throw .arguments("--endpoints is empty; give a member of the side to keep") }
@@ -59,6 +60,14 @@ struct ClusterKeep {
             if found.isOnSameSide(as: first) { members.append(found) }
         }
         return KeepPlan(members)
+    }
+
+    private static func reason(_ error: ClientError) -> String {
+        if error.code == GRPCCode.unimplemented {
+            return "this is upstream etcd or an earlier release; upgrade it, or give another member of its side"
+        }
+        if error.message.hasSuffix("user name is empty") { return "authentication is enabled; give a user with the role root in --user" }
+        return SiteClient.text(error)
     }
 
     private func ask(_ endpoints: [Endpoint]) -> [(Endpoint, Result<Sitepb.SiteResponse, ClientError>)] {

@@ -58,8 +58,11 @@ struct KeepPlan {
         let absent: [Etcdserverpb.Member] = voters.filter { voter in !members.contains { $0.state.id == voter.id } }
         guard !absent.isEmpty else { return [] }
         let lacksQuorum: Bool = absent.count * 2 >= voters.count
-        let advice: String = lacksQuorum ? " This side needs more voters for a quorum: start them, and run this command again." : ""
-        return ["Voters that were not found on this side: \(absent.map(Self.name).ordered().joined(separator: ", ")).\(advice)"]
+        let advice: String = lacksQuorum ? " Without them there is no quorum. If they are down, start them, and run this command again." : ""
+        return [
+            "Voters that were not found on this side: \(absent.map(Self.name).ordered().joined(separator: ", ")).\(advice)",
+            "Upstream members and earlier releases are never found, and the other side can still stop them.",
+        ]
     }
 
     private static func name(_ member: Etcdserverpb.Member) -> String { member.name.isEmpty ? GoText.hex(member.id) : member.name }

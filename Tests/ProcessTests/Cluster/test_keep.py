@@ -100,7 +100,8 @@ def test_a_waiting_member_is_kept_while_its_peer_runs(clusters):
     until(lambda: "serves no clients" in first.log(), first.log)
     [cure] = until(lambda: [one["cure"] for one in findings([first]) if one["name"] == "fenced"], "the finding")
     assert f"--endpoints={first.address} cluster keep" in cure and second.peer_url in cure
-    assert "waits, and is EMPTY" in follow_the_log(first)
+    until(lambda: "waits, and is EMPTY" in keep([first], "--dry-run"), first.log)
+    follow_the_log(first)
     until(lambda: first.put(b"k", b"new"), first.log)
     assert second.get(b"k", serializable=True) == b"old"
 

@@ -12,6 +12,12 @@ struct KeepPlan {
         var state: Sitepb.MemberState { response.state ?? .init() }
         var label: String { "\(state.listed.first { $0.id == state.id }.map(KeepPlan.name) ?? GoText.hex(state.id)) at \(endpoint)" }
 
+        /// A fenced member does not apply the end of its log, because it does not know whether those entries are committed.
+        var content: String {
+            guard state.lastIndex > state.appliedIndex else { return state.blank ? "is EMPTY" : "has revision \(state.revision)" }
+            return "has revision \(state.revision), plus unapplied log entries that may hold later writes"
+        }
+
         /// A clone, an old disk image and an empty start all have the original's fingerprint, so the members' lists are compared too.
         func isOnSameSide(as other: Member) -> Bool {
             let haveSameOrigin: Bool =
@@ -33,7 +39,7 @@ struct KeepPlan {
 
     var text: String {
         let side: [String] = members.map {
-            "  \($0.label) \($0.response.text), and \($0.state.blank ? "is EMPTY" : "has revision \($0.state.revision)")"
+            "  \($0.label) \($0.response.text), and \($0.content)"
         }
         let effect: [String] = changing.isEmpty ? ["Nothing to do: no other history stops these members."] : consequences + absentVoters
         return (["The side to keep:"] + side + effect).joined(separator: "\n")

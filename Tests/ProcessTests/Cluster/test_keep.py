@@ -11,7 +11,8 @@ from test_recoveries import LENIENT, boot, findings, kill, spawn, take_image
 
 
 def keep(members, *flags, code=0):
-    done = utl.run(paths.ETCDCTL, "--endpoints", ",".join(one.address for one in members), "cluster", "keep", *flags, code=code, env=ctl.environment())
+    endpoints = ",".join(member.address for member in members)
+    done = utl.run(paths.ETCDCTL, "--endpoints", endpoints, "cluster", "keep", *flags, code=code, env=ctl.environment())
     return done.stdout + done.stderr
 
 

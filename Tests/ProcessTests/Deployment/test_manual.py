@@ -83,7 +83,8 @@ SCENARIOS = {
     "configuration files": [*CLUSTER, "confd.md#a-first-file"],
     "metadata": [*CLUSTER, "metad.md#start-it", "metad.md#wait-for-a-change", "metad.md#access-rules"],
     "an entry crashes all members": [
-        "m1,m2,m3,ops$ ulimit -c 0 && ln -sf /srv/faulty /usr/local/bin/etcd && ln -sf /srv/faulty /usr/local/bin/etcdutl", *CLUSTER, ALL_HAVE_THE_KEY,
+        "m1,m2,m3,ops$ ulimit -c 0 && ln -sf /srv/faulty /usr/local/bin/etcd && ln -sf /srv/faulty /usr/local/bin/etcdutl",
+        *CLUSTER, ALL_HAVE_THE_KEY,
         "ops$ ! ETCDCTL_COMMAND_TIMEOUT=3s etcdctl del hello", "m1,m2,m3$ grep 'applying entry' /var/log/journal >> reports || true",
         "ops$ INDEX=$(grep -m1 -o '[0-9]*' reports)", "report-a-bug.md#all-members-crash-on-the-same-entry",
         "ops$ etcdutl log crashed-m1 --from $INDEX --limit 1\n…delete_range key=hello", "ops$ ln -s crashed-m1 backup.db",

@@ -165,7 +165,8 @@ def test_a_single_member_names_the_entry_and_is_restored_from_its_database(tmp_p
             client.call("DeleteRange", key=b"planted-key")
         assert member.wait_exit() == -TRAP
         report = member.log().split("fatal signal")[1]
-        applied, line, index = re.search(r"member: leader, term \d+, applied index (\d+)\n(applying entry: index (\d+), kind delete_range)", report).groups()
+        position = r"member: leader, term \d+, applied index (\d+)\n(applying entry: index (\d+), kind delete_range)"
+        applied, line, index = re.search(position, report).groups()
         assert int(index) == int(applied) + 1
         assert "planted" not in report
         member.spawn()

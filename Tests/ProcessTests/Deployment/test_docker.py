@@ -367,3 +367,13 @@ def test_both_dockerfiles_make_the_same_image():
     images = [text.split("FROM scratch\n")[1].splitlines() for text in texts]
     assert images[0][0] == "COPY --from=build /image /" and images[1][0] == "COPY . /"
     assert images[0][1:] == images[1][1:]
+
+
+@pytest.mark.timed
+def test_a_member_without_capabilities_prints_its_stacks_as_process_1(engine, container):
+    name = container("--cap-drop=ALL", "--security-opt=no-new-privileges", "--read-only", IMAGE)
+    until(lambda: engine.docker("exec", name, "etcdctl", "put", "a", "b"), "a write")
+    engine.docker("kill", "--signal=QUIT", name)
+    assert engine.docker("wait", name).strip() == "131"
+    report = engine.run("docker", "logs", name).stderr.split("fatal signal SIGQUIT")[1]
+    assert '"replica"' in report and "EventLoop.run()" in report

@@ -66,14 +66,7 @@ extension Sitepb {
             buffer.field(0x58, int64: self.revision)
             buffer.field(0x60, bool: self.confirmed)
         }
-        package static let schema = MessageSchema(
-            "site,voters,shut_out|shutOut,unix_seconds|unixSeconds,rank,kept_index|keptIndex,kept_term|keptTerm,term,shared_index|sharedIndex,shared_revision|sharedRevision,revision,confirmed",
-            [
-                MessageSchema.Field(1, .string), MessageSchema.Field(2, .uint64, .packed), MessageSchema.Field(3, .uint64, .packed),
-                MessageSchema.Field(4, .int64), MessageSchema.Field(5, .int64), MessageSchema.Field(6, .uint64), MessageSchema.Field(7, .uint64),
-                MessageSchema.Field(8, .uint64), MessageSchema.Field(9, .uint64), MessageSchema.Field(10, .int64), MessageSchema.Field(11, .int64),
-                MessageSchema.Field(12, .bool),
-            ])
+        package static let schema = MessageSchema("site,voters,shut_out|shutOut,unix_seconds|unixSeconds,rank,kept_index|keptIndex,kept_term|keptTerm,term,shared_index|sharedIndex,shared_revision|sharedRevision,revision,confirmed", [MessageSchema.Field(1, .string), MessageSchema.Field(2, .uint64, .packed), MessageSchema.Field(3, .uint64, .packed), MessageSchema.Field(4, .int64), MessageSchema.Field(5, .int64), MessageSchema.Field(6, .uint64), MessageSchema.Field(7, .uint64), MessageSchema.Field(8, .uint64), MessageSchema.Field(9, .uint64), MessageSchema.Field(10, .int64), MessageSchema.Field(11, .int64), MessageSchema.Field(12, .bool)])
     }
 }
 
@@ -183,17 +176,7 @@ extension Sitepb {
             for value in self.fencedBy { buffer.field(0x82, always: value) }
             buffer.field(0x8a, packed: self.overruledRivals)
         }
-        package static let schema = MessageSchema(
-            "takeovers,shut_out|shutOut,shared_revision|sharedRevision,rejoin_seconds|rejoinSeconds,cluster_id|clusterId,member_id|memberId,members,fenced_because|fencedBecause,forced_at|forcedAt,forced_out|forcedOut,descent,superseded_at|supersededAt,rivals,force_was_refused|forceWasRefused,fenced_by|fencedBy,overruled_rivals|overruledRivals",
-            [
-                MessageSchema.Field(1, .message(Sitepb.Takeover.self), .repeated), MessageSchema.Field(2, .bool), MessageSchema.Field(3, .int64),
-                MessageSchema.Field(4, .int64), MessageSchema.Field(5, .uint64), MessageSchema.Field(6, .uint64),
-                MessageSchema.Field(7, .message(Etcdserverpb.Member.self), .repeated), MessageSchema.Field(8, .string),
-                MessageSchema.Field(9, .string, .repeated), MessageSchema.Field(10, .uint64, .packed),
-                MessageSchema.Field(12, .message(Sitepb.Descent.self), .explicit), MessageSchema.Field(13, .uint64),
-                MessageSchema.Field(14, .uint64, .packed), MessageSchema.Field(15, .bool),
-                MessageSchema.Field(16, .message(Sitepb.Rival.self), .repeated), MessageSchema.Field(17, .uint64, .packed),
-            ])
+        package static let schema = MessageSchema("takeovers,shut_out|shutOut,shared_revision|sharedRevision,rejoin_seconds|rejoinSeconds,cluster_id|clusterId,member_id|memberId,members,fenced_because|fencedBecause,forced_at|forcedAt,forced_out|forcedOut,descent,superseded_at|supersededAt,rivals,force_was_refused|forceWasRefused,fenced_by|fencedBy,overruled_rivals|overruledRivals", [MessageSchema.Field(1, .message(Sitepb.Takeover.self), .repeated), MessageSchema.Field(2, .bool), MessageSchema.Field(3, .int64), MessageSchema.Field(4, .int64), MessageSchema.Field(5, .uint64), MessageSchema.Field(6, .uint64), MessageSchema.Field(7, .message(Etcdserverpb.Member.self), .repeated), MessageSchema.Field(8, .string), MessageSchema.Field(9, .string, .repeated), MessageSchema.Field(10, .uint64, .packed), MessageSchema.Field(12, .message(Sitepb.Descent.self), .explicit), MessageSchema.Field(13, .uint64), MessageSchema.Field(14, .uint64, .packed), MessageSchema.Field(15, .bool), MessageSchema.Field(16, .message(Sitepb.Rival.self), .repeated), MessageSchema.Field(17, .uint64, .packed)])
     }
 }
 
@@ -226,9 +209,7 @@ extension Sitepb {
             buffer.field(0x12, string: self.address)
             buffer.field(0x18, bool: self.hasTakenOver)
         }
-        package static let schema = MessageSchema(
-            "fingerprint,address,has_taken_over|hasTakenOver",
-            [MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .string), MessageSchema.Field(3, .bool)])
+        package static let schema = MessageSchema("fingerprint,address,has_taken_over|hasTakenOver", [MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .string), MessageSchema.Field(3, .bool)])
     }
 }
 
@@ -281,13 +262,7 @@ extension Sitepb {
             buffer.field(0x38, bool: self.forcedAfterShutOut)
             buffer.field(0x40, bool: self.forcedAfterRefusal)
         }
-        package static let schema = MessageSchema(
-            "origin,number,generation,ancestors,provisional_term|provisionalTerm,forced_on_copy|forcedOnCopy,forced_after_shut_out|forcedAfterShutOut,forced_after_refusal|forcedAfterRefusal",
-            [
-                MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .uint64),
-                MessageSchema.Field(4, .message(Sitepb.Ancestor.self), .repeated), MessageSchema.Field(5, .uint64), MessageSchema.Field(6, .bool),
-                MessageSchema.Field(7, .bool), MessageSchema.Field(8, .bool),
-            ])
+        package static let schema = MessageSchema("origin,number,generation,ancestors,provisional_term|provisionalTerm,forced_on_copy|forcedOnCopy,forced_after_shut_out|forcedAfterShutOut,forced_after_refusal|forcedAfterRefusal", [MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .uint64), MessageSchema.Field(4, .message(Sitepb.Ancestor.self), .repeated), MessageSchema.Field(5, .uint64), MessageSchema.Field(6, .bool), MessageSchema.Field(7, .bool), MessageSchema.Field(8, .bool)])
     }
 }
 
@@ -320,9 +295,7 @@ extension Sitepb {
             buffer.field(0x10, uint64: self.number)
             buffer.field(0x18, int64: self.sharedRevision)
         }
-        package static let schema = MessageSchema(
-            "origin,number,shared_revision|sharedRevision",
-            [MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .int64)])
+        package static let schema = MessageSchema("origin,number,shared_revision|sharedRevision", [MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .int64)])
     }
 }
 
@@ -419,17 +392,7 @@ extension Sitepb {
             buffer.field(0x90, uint64: self.lastTerm)
             buffer.field(0x98, uint64: self.lastIndex)
         }
-        package static let schema = MessageSchema(
-            "descent,leader,voters,learners,unstarted,shut_out|shutOut,view,blank,fenced,only_voter|onlyVoter,has_sites|hasSites,removed,lists_removed|listsRemoved,newcomer,forcing,revision,last_write_seconds|lastWriteSeconds,last_term|lastTerm,last_index|lastIndex",
-            [
-                MessageSchema.Field(1, .message(Sitepb.Descent.self), .explicit), MessageSchema.Field(2, .uint64),
-                MessageSchema.Field(3, .uint64, .packed), MessageSchema.Field(4, .uint64, .packed), MessageSchema.Field(5, .uint64, .packed),
-                MessageSchema.Field(6, .uint64, .packed), MessageSchema.Field(7, .uint64), MessageSchema.Field(8, .bool),
-                MessageSchema.Field(9, .bool), MessageSchema.Field(10, .bool), MessageSchema.Field(11, .bool),
-                MessageSchema.Field(12, .uint64, .packed), MessageSchema.Field(13, .bool), MessageSchema.Field(14, .bool),
-                MessageSchema.Field(15, .bool), MessageSchema.Field(16, .int64), MessageSchema.Field(17, .int64), MessageSchema.Field(18, .uint64),
-                MessageSchema.Field(19, .uint64),
-            ])
+        package static let schema = MessageSchema("descent,leader,voters,learners,unstarted,shut_out|shutOut,view,blank,fenced,only_voter|onlyVoter,has_sites|hasSites,removed,lists_removed|listsRemoved,newcomer,forcing,revision,last_write_seconds|lastWriteSeconds,last_term|lastTerm,last_index|lastIndex", [MessageSchema.Field(1, .message(Sitepb.Descent.self), .explicit), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .uint64, .packed), MessageSchema.Field(4, .uint64, .packed), MessageSchema.Field(5, .uint64, .packed), MessageSchema.Field(6, .uint64, .packed), MessageSchema.Field(7, .uint64), MessageSchema.Field(8, .bool), MessageSchema.Field(9, .bool), MessageSchema.Field(10, .bool), MessageSchema.Field(11, .bool), MessageSchema.Field(12, .uint64, .packed), MessageSchema.Field(13, .bool), MessageSchema.Field(14, .bool), MessageSchema.Field(15, .bool), MessageSchema.Field(16, .int64), MessageSchema.Field(17, .int64), MessageSchema.Field(18, .uint64), MessageSchema.Field(19, .uint64)])
     }
 }
 
@@ -550,17 +513,7 @@ extension Sitepb {
             buffer.field(0xc0, bool: self.fenced)
             buffer.field(0xc8, int64: self.rewoundAt)
         }
-        package static let schema = MessageSchema(
-            "ID,term,leader,silence_milliseconds|silenceMilliseconds,last_index|lastIndex,last_term|lastTerm,commit_index|commitIndex,commit_term|commitTerm,applied_index|appliedIndex,applied_term|appliedTerm,revision,voters,takeovers,shut_out|shutOut,shared_revision|sharedRevision,lacks_data|lacksData,holds_takeover|holdsTakeover,wants_answer|wantsAnswer,has_heard_leader|hasHeardLeader,members,listed,blank,lacks_room|lacksRoom,fenced,rewound_at|rewoundAt",
-            [
-                MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .uint64), MessageSchema.Field(4, .int64),
-                MessageSchema.Field(5, .uint64), MessageSchema.Field(6, .uint64), MessageSchema.Field(7, .uint64), MessageSchema.Field(8, .uint64),
-                MessageSchema.Field(9, .uint64), MessageSchema.Field(10, .uint64), MessageSchema.Field(11, .int64), MessageSchema.Field(12, .uint64),
-                MessageSchema.Field(13, .message(Sitepb.Takeover.self), .repeated), MessageSchema.Field(14, .bool), MessageSchema.Field(15, .int64),
-                MessageSchema.Field(16, .bool), MessageSchema.Field(17, .bool), MessageSchema.Field(18, .bool), MessageSchema.Field(19, .bool),
-                MessageSchema.Field(20, .uint64, .packed), MessageSchema.Field(21, .message(Etcdserverpb.Member.self), .repeated),
-                MessageSchema.Field(22, .bool), MessageSchema.Field(23, .bool), MessageSchema.Field(24, .bool), MessageSchema.Field(25, .int64),
-            ])
+        package static let schema = MessageSchema("ID,term,leader,silence_milliseconds|silenceMilliseconds,last_index|lastIndex,last_term|lastTerm,commit_index|commitIndex,commit_term|commitTerm,applied_index|appliedIndex,applied_term|appliedTerm,revision,voters,takeovers,shut_out|shutOut,shared_revision|sharedRevision,lacks_data|lacksData,holds_takeover|holdsTakeover,wants_answer|wantsAnswer,has_heard_leader|hasHeardLeader,members,listed,blank,lacks_room|lacksRoom,fenced,rewound_at|rewoundAt", [MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .uint64), MessageSchema.Field(4, .int64), MessageSchema.Field(5, .uint64), MessageSchema.Field(6, .uint64), MessageSchema.Field(7, .uint64), MessageSchema.Field(8, .uint64), MessageSchema.Field(9, .uint64), MessageSchema.Field(10, .uint64), MessageSchema.Field(11, .int64), MessageSchema.Field(12, .uint64), MessageSchema.Field(13, .message(Sitepb.Takeover.self), .repeated), MessageSchema.Field(14, .bool), MessageSchema.Field(15, .int64), MessageSchema.Field(16, .bool), MessageSchema.Field(17, .bool), MessageSchema.Field(18, .bool), MessageSchema.Field(19, .bool), MessageSchema.Field(20, .uint64, .packed), MessageSchema.Field(21, .message(Etcdserverpb.Member.self), .repeated), MessageSchema.Field(22, .bool), MessageSchema.Field(23, .bool), MessageSchema.Field(24, .bool), MessageSchema.Field(25, .int64)])
     }
 }
 
@@ -601,12 +554,7 @@ extension Sitepb {
             buffer.field(0x20, uint64: self.commitIndex)
             buffer.field(0x28, uint64: self.commitTerm)
         }
-        package static let schema = MessageSchema(
-            "takeover,term,new_term|newTerm,commit_index|commitIndex,commit_term|commitTerm",
-            [
-                MessageSchema.Field(1, .message(Sitepb.Takeover.self), .explicit), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .uint64),
-                MessageSchema.Field(4, .uint64), MessageSchema.Field(5, .uint64),
-            ])
+        package static let schema = MessageSchema("takeover,term,new_term|newTerm,commit_index|commitIndex,commit_term|commitTerm", [MessageSchema.Field(1, .message(Sitepb.Takeover.self), .explicit), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .uint64), MessageSchema.Field(4, .uint64), MessageSchema.Field(5, .uint64)])
     }
 }
 
@@ -655,12 +603,7 @@ extension Sitepb {
             buffer.field(0x30, int64: self.afterRevision)
             buffer.field(0x38, uint64: self.member)
         }
-        package static let schema = MessageSchema(
-            "user,password,site,dry_run|dryRun,force,after_revision|afterRevision,member",
-            [
-                MessageSchema.Field(1, .string), MessageSchema.Field(2, .string), MessageSchema.Field(3, .string), MessageSchema.Field(4, .bool),
-                MessageSchema.Field(5, .bool), MessageSchema.Field(6, .int64), MessageSchema.Field(7, .uint64),
-            ])
+        package static let schema = MessageSchema("user,password,site,dry_run|dryRun,force,after_revision|afterRevision,member", [MessageSchema.Field(1, .string), MessageSchema.Field(2, .string), MessageSchema.Field(3, .string), MessageSchema.Field(4, .bool), MessageSchema.Field(5, .bool), MessageSchema.Field(6, .int64), MessageSchema.Field(7, .uint64)])
     }
 }
 
@@ -721,14 +664,6 @@ extension Sitepb {
             buffer.field(0x48, uint64: self.fingerprint)
             for value in self.rivals { buffer.field(0x52, always: value) }
         }
-        package static let schema = MessageSchema(
-            "header,text,done,state,members,kvs,revision,compact_revision|compactRevision,fingerprint,rivals",
-            [
-                MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .string),
-                MessageSchema.Field(3, .bool), MessageSchema.Field(4, .message(Sitepb.MemberState.self), .explicit),
-                MessageSchema.Field(5, .message(Etcdserverpb.Member.self), .repeated),
-                MessageSchema.Field(6, .message(Mvccpb.KeyValue.self), .repeated), MessageSchema.Field(7, .int64), MessageSchema.Field(8, .int64),
-                MessageSchema.Field(9, .uint64), MessageSchema.Field(10, .message(Sitepb.Rival.self), .repeated),
-            ])
+        package static let schema = MessageSchema("header,text,done,state,members,kvs,revision,compact_revision|compactRevision,fingerprint,rivals", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .string), MessageSchema.Field(3, .bool), MessageSchema.Field(4, .message(Sitepb.MemberState.self), .explicit), MessageSchema.Field(5, .message(Etcdserverpb.Member.self), .repeated), MessageSchema.Field(6, .message(Mvccpb.KeyValue.self), .repeated), MessageSchema.Field(7, .int64), MessageSchema.Field(8, .int64), MessageSchema.Field(9, .uint64), MessageSchema.Field(10, .message(Sitepb.Rival.self), .repeated)])
     }
 }

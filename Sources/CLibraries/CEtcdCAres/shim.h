@@ -4,6 +4,9 @@
 
 // Later releases have other functions for messages, which Debian 12 lacks.
 #define CARES_NO_DEPRECATED
+#if !__has_include(<ares.h>)
+#error "ares.h is missing. On Debian or Ubuntu, run: apt-get install libc-ares-dev"
+#endif
 #include <ares.h>
 
 /// A macro in the release of Debian 12, and a case of an enumeration in later ones.

@@ -1,1 +1,4 @@
+#if !__has_include(<nghttp2/nghttp2.h>)
+#error "nghttp2/nghttp2.h is missing. On Debian or Ubuntu, run: apt-get install libnghttp2-dev"
+#endif
 #include <nghttp2/nghttp2.h>

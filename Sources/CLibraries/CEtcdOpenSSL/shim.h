@@ -1,5 +1,8 @@
 // OpenSSL, and its macros and variadic functions in a form that Swift sees.
 #pragma once
+#if !__has_include(<openssl/bio.h>)
+#error "openssl/bio.h is missing. On Debian or Ubuntu, run: apt-get install libssl-dev"
+#endif
 #include <openssl/bio.h>
 #include <openssl/cast.h>
 #include <openssl/err.h>

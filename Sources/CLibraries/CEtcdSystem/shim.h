@@ -32,6 +32,9 @@
 #include <sys/un.h>
 #include <time.h>
 #include <unistd.h>
+#if !__has_include(<zlib.h>)
+#error "zlib.h is missing. On Debian or Ubuntu, run: apt-get install zlib1g-dev"
+#endif
 #include <zlib.h>
 
 #include "crc32c.h"

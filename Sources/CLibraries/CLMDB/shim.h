@@ -1,4 +1,7 @@
 #pragma once
+#if !__has_include(<lmdb.h>)
+#error "lmdb.h is missing. On Debian or Ubuntu, run: apt-get install liblmdb-dev"
+#endif
 #include <lmdb.h>
 #include <stdint.h>
 #include <stdlib.h>

@@ -1,5 +1,8 @@
 #include "cre2.h"
 
+#if !__has_include(<re2/re2.h>)
+#error "re2/re2.h is missing. On Debian or Ubuntu, run: apt-get install libre2-dev"
+#endif
 #include <re2/re2.h>
 
 #include <vector>

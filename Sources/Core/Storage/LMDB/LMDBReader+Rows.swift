@@ -94,8 +94,9 @@ extension LMDBReader {
         var key = RevisionKey(start)
         var (foundKey, found, long) = unsafe (MDB_val(), MDB_val(), LongRow?.none)
         var code = key.withSpan { unsafe Self.move(cursor, to: $0, MDB_SET_RANGE, &foundKey, &found) }
-        var (count, scanned, expectedBytes) = (0, 0, 0)
-        defer { environment.noteScanned(scanned) }
+        var (count, expectedBytes) = (0, 0)
+        var memory = ScanMemory()
+        defer { environment.noteScanned(memory.takeAddedBytes()) }
         var place = unsafe UInt(bitPattern: found.mv_data)
         let isRead = extent != .length
         while code == 0 {
@@ -115,7 +116,8 @@ extension LMDBReader {
                     if isRead {
                         if expectedBytes <= 0 { expectedBytes = csystem_has_read_from_disk() != 0 ? expectLongRows(from: key) / 2 : Self.cachedBytes }
                         expectedBytes -= long.byteCount
-                        scanned += long.byteCount
+                        memory.note(reading: long.byteCount)
+                        prefetch(after: long)
                         guard isIntact(long, key) else { return false }
                     }
                     guard body(revision, isTombstone, bytes(of: long), extent == .verified ? long : nil) else { return false }
@@ -124,11 +126,8 @@ extension LMDBReader {
                 return false
             }
             count += 1
-            scanned += unsafe found.mv_size
-            if scanned > LMDBEnvironment.scannedBytesMax {
-                environment.noteScanned(scanned)
-                scanned = 0
-            }
+            memory.note(reading: unsafe found.mv_size)
+            if memory.isReportDue { environment.noteScanned(memory.takeAddedBytes()) }
             code = unsafe mdb_cursor_get(cursor, &foundKey, &found, MDB_NEXT)
         }
         return isEnd(code, of: .key, count: start == .least ? count : nil)
@@ -194,6 +193,9 @@ extension LMDBReader {
         LMDBMap.expect(long.pages, inMapAt: start)
         return long.byteCount
     }
+
+    /// The next row usually follows in the file. Its checksum prefetches everything except the first bytes.
+    private func prefetch(after long: LongRow) { csystem_prefetch_all(start + UInt(long.pages.upperBound * LMDBFormat.pageBytes), 2048) }
 
     /// The map loads one page at a time, and waits for each.
     private func load(_ long: LongRow) {

@@ -61,7 +61,8 @@ package final class KeysClient {
                 return answer
             case .success(let answer):
                 areConnections = false
-                reasons.append("client: etcd member \(endpoint) answers \(answer.status): \(KeysClient.reason(answer))")
+                let proxyNote = context.proxyNote(for: endpoint.server)
+                reasons.append("client: etcd member \(endpoint) answers \(answer.status): \(KeysClient.reason(answer))\(proxyNote)")
             case .failure(let failure):
                 guard Clock.now < deadline else { throw .deadlineExceeded }
                 areConnections = areConnections && failure.kind != .malformed

@@ -5,6 +5,8 @@ struct AWSReply {
     var response: HTTP1ClientResponse?
     var failure: HTTP1ClientFailure?
     var text = ""
+    /// Names the web proxy that may have answered in place of the server.
+    var proxyNote: String = ""
 
     var status: Int { response?.status ?? 0 }
     var code: String? { S3Text.value("Code", in: text[...]) }
@@ -40,7 +42,7 @@ struct AWSReply {
     /// The code and the message of an error.
     var summary: String {
         if let failure { return failure.reason }
-        guard let code else { return status / 100 == 2 ? "an incomplete answer" : "status \(status)" }
+        guard let code else { return status / 100 == 2 ? "an incomplete answer" : "status \(status)\(proxyNote)" }
         let message = S3Text.value("Message", in: text[...]) ?? ""
         return String((message.isEmpty ? code : "\(code): \(message)").prefix(400))
     }

@@ -37,7 +37,8 @@ final class AWSTransport {
         let exchange = try BackupFailure.reporting { () throws(FileError) in try S3Exchange(upload, target: target) }
         exchange.run(request, context, address.server)
         if let failure = exchange.fileFailure { throw BackupFailure(failure) }
-        return AWSReply(response: exchange.response, failure: exchange.failure, text: String(decoding: exchange.body.span.array, as: UTF8.self))
+        let text = String(decoding: exchange.body.span.array, as: UTF8.self)
+        return AWSReply(response: exchange.response, failure: exchange.failure, text: text, proxyNote: context.proxyNote(for: address.server))
     }
 
     /// Makes attempts until one succeeds, fails for good, or is the last one allowed; returns its reply. Each attempt has to sign anew.

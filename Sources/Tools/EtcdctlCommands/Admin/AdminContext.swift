@@ -65,8 +65,9 @@ struct AdminContext {
         guard (try? Files.kind(path)) != .file else { return }
         throw ExitError(
             ExitError.Status.error,
-            "there is no file \(GoText.quote(path)). With Docker Compose, one folder is mounted: ETCD_SNAPSHOT_FOLDER, or the current one, "
-                + "or without a PWD (sudo, Windows) the root of the repository. Give the path relative to that folder")
+            "there is no file \(GoText.quote(path)). With Docker Compose, one folder is mounted, so give a path inside that folder. "
+                + "It is the current folder, or without a PWD (sudo, Windows) the folder of compose.yaml. "
+                + "With the repository's compose.yaml, ETCD_SNAPSHOT_FOLDER selects another folder")
     }
 
     /// Runs a command that replaces data. `replace` returns the members to wait for, so that the user's next command finds them.

@@ -43,8 +43,9 @@ import Testing
         let cluster = try TestCluster()
         let start = cluster.now
         cluster.elect()
-        // 2 to 11 ticks of 100 ms, for the first of three.
-        #expect(cluster.now - start < .milliseconds(1300))
+        // Each member campaigns after 2 to 11 ticks. With the test cluster's seeds, the first one needs fewer than 10.
+        let configuration = ReplicaConfiguration()
+        #expect(cluster.now - start < configuration.tick.scaled(by: Int64(configuration.electionTicks)))
     }
 
     @Test func `without the advance no member campaigns within an election timeout`() throws {

@@ -10,7 +10,8 @@ import Testing
 /// Runs random operations on the store and on `NaiveStore`. All fields of all responses must be equal.
 @Suite struct StoreModelTests {
     /// With STORE_TRANSCRIPT=file it writes the requests that `replay_transcript.py` sends to a real etcd. SEED chooses the run.
-    @Test(.enabled(if: environment("STORE_TRANSCRIPT") != nil)) func `a run is recorded for a comparison with the real etcd`() throws {
+    @Test(.enabled(if: environment("STORE_TRANSCRIPT") != nil, "STORE_TRANSCRIPT names no file to record in"))
+    func `a run is recorded for a comparison with the real etcd`() throws {
         guard let path = environment("STORE_TRANSCRIPT"), let file = unsafe fopen(path, "w") else { return }
         let seed = environment("SEED").flatMap { UInt64($0) } ?? 1
         var run = try ModelRun(seed: seed)

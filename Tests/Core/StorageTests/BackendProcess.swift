@@ -6,13 +6,16 @@ import Testing
 struct ReferenceBinaries {
     let directory: String
 
-    static func find(file: String = #filePath) throws -> ReferenceBinaries {
+    static func find(file: String = #filePath) -> ReferenceBinaries {
         let package = file.split(separator: "/").dropLast(4).map { "/" + $0 }.joined()
         let named = unsafe getenv("ETCD_REFERENCE_BIN").map { unsafe String(cString: $0) }
-        let directory = named ?? package + "/.build/reference/bin"
-        let isInstalled = unsafe access(directory + "/etcdutl", X_OK) == 0
-        try #require(isInstalled, "no etcdutl in \(directory); run `make setup`, or name a directory with etcd's programs in ETCD_REFERENCE_BIN")
-        return ReferenceBinaries(directory: directory)
+        return ReferenceBinaries(directory: named ?? package + "/.build/reference/bin")
+    }
+
+    /// Skips a test if the programs are not installed.
+    static var installed: ConditionTrait {
+        let isInstalled = unsafe access(find().directory + "/etcdutl", X_OK) == 0
+        return .enabled(if: isInstalled, "needs upstream etcd: run `Sources/Scripts/setup.sh reference`, or set ETCD_REFERENCE_BIN")
     }
 
     func run(_ program: String, _ arguments: [String]) throws -> (status: Int32, output: String) {

@@ -77,9 +77,9 @@ import Testing
         #expect(index == LogIndex(77))
     }
 
-    @Test(arguments: [3, 4000])
+    @Test(ReferenceBinaries.installed, arguments: [3, 4000])
     func `official etcdutl accepts an exported file and finds the same data in it`(transactions: Int) throws {
-        let reference = try ReferenceBinaries.find()
+        let reference = ReferenceBinaries.find()
         let fixture = try BackendFixture(.lmdb)
         var backend = try fixture.open()
         let writer = backend.makeWriter()

@@ -6,8 +6,9 @@ import Testing
 @testable import Storage
 
 @Suite struct BoltImportTests {
-    @Test func `a database written by etcd is imported, and its hash is the one that etcd reports`() throws {
-        let reference = try ReferenceBinaries.find()
+    @Test(ReferenceBinaries.installed)
+    func `a database written by etcd is imported, and its hash is the one that etcd reports`() throws {
+        let reference = ReferenceBinaries.find()
         let directory = TemporaryDirectory()
         let client = "http://127.0.0.1:\(freePort())"
         let peer = "http://127.0.0.1:\(freePort())"

@@ -10,7 +10,7 @@ import TestSupport
 import Testing
 
 /// A real etcd as the other side: it leads, and ours is a learner that reads its streams and answers.
-@Suite(.enabled(if: Reference.isInstalled, "needs .build/reference/bin/etcd (make reference) or ETCD_REFERENCE"))
+@Suite(.enabled(if: Reference.isInstalled, "needs upstream etcd: run `Sources/Scripts/setup.sh reference`, or set ETCD_REFERENCE"))
 struct ReferenceTests {
     @Test func `a real leader's streams are read, and it hears our answers`() throws {
         let leader = try Reference()

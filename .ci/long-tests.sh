@@ -30,5 +30,5 @@ LARGE_VALUES=1000 $pytest Tests/ProcessTests/Member/test_long_ranges.py
 Sources/Scripts/setup.sh docker golang-etcd-server-dev
 ALL_WAYS=1 $pytest Tests/ProcessTests/Deployment/test_docker_stories.py Tests/ProcessTests/Deployment/test_docker.py -k "stories or last_copy"
 ALL_WAYS=1 $pytest Tests/ProcessTests/Deployment/test_compose_project.py Tests/ProcessTests/Deployment/test_connect_page.py
-ALL_WAYS=1 $pytest Tests/ProcessTests/Deployment/test_compose_examples.py Tests/ProcessTests/Deployment/test_compose_machines.py -k backed_up
+ALL_WAYS=1 $pytest Tests/ProcessTests/Deployment/test_compose_examples.py Tests/ProcessTests/Deployment/test_compose_machines.py -k "backed_up or first_release"
 DRAWS=${DRAWS:-100} STEPS=${STEPS:-6} $pytest -n 4 --dist load Tests/ProcessTests/Deployment/test_drawn_commands.py

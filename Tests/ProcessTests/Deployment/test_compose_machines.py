@@ -10,7 +10,7 @@ import pytest
 
 import dockerengine
 import manual
-from etcdtest import paths
+from etcdtest import paths, releases
 from etcdtest.waiting import until
 from test_compose_project import only_long
 from user_checkout import Checkout
@@ -117,6 +117,24 @@ def test_a_new_cluster_starts_with_tls_and_a_password(machines, tmp_path):
     follow(machines, "add-tls", "start-the-members")
     assert read(machines["m3"], "hello") == "world"
     machines["m1"].refused("etcdctl --endpoints https://10.0.0.2:2379 --cacert certificates/ca.pem --command-timeout 1s get hello")
+
+
+@only_long
+@pytest.mark.bounded(1200)
+def test_a_cluster_keeps_its_data_when_the_first_release_of_the_file_is_replaced(machines):
+    follow(machines, "name-the-members")
+    for machine in machines.values():
+        machine.do(f"git -C {paths.ROOT} show {releases.COMMITS['compose-examples']}:compose/examples/machine.yml > compose.yaml")
+        # That file does not bypass the web proxy.
+        machine.do("echo 'NO_PROXY=*' >> .env")
+    follow(machines, "start-the-members")
+    # All at once, so that no member can get the data from another one.
+    for machine in machines.values():
+        machine.do("docker compose down")
+    for machine in machines.values():
+        shutil.copy(paths.ROOT / "compose/examples/machine.yml", machine.folder / "compose.yaml")
+        machine.do("docker compose up --detach")
+    assert [read(machine, "hello") for machine in machines.values()] == ["world"] * 3
 
 
 def with_m4(text):

@@ -5,7 +5,7 @@
 .PHONY: help up status logs learner promote snapshot restore replace chaos upgrade down test test-quick test-system test-swift
 .PHONY: test-conformance test-proxy test-process test-library test-released test-races test-upstream test-helm test-kubernetes test-arm64
 .PHONY: test-long bad-day sim sim-bugs fuzz bench soak release image install dist test-dist setup check fix generate check-generated
-.PHONY: references screenshots library-docs kubernetes-fields hot-functions clean
+.PHONY: references screenshots library-docs kubernetes-fields hot-functions clean test-failed
 
 # The scripts of a zip file are not executable.
 $(shell [ -x Sources/Scripts/setup.sh ] || chmod +x .ci/run .ci/*.sh docker/*.sh Sources/Scripts/*.sh Sources/Executables/*/*.sh)
@@ -94,11 +94,15 @@ endif
 test-quick: test
 
 # Tests crashes, full disks, partitions, containers, packages, the console, the library and injected faults.
-# Installs Docker, systemd and Chromium.
+# Installs Docker, systemd and Chromium. A skipped test fails, unless Tests/allowed-skips.tsv lists its reason.
 test-system: ## run the tests of the optimized build (needs root)
 	@echo "make test-system takes about an hour on two cores."
 	@Sources/Scripts/setup.sh packages programs docker
 	@python3 .ci/run-tests.py system
+
+# Repeats the builds, and the tests that have not passed in the last `make test` and `make test-system`, with the same seed.
+test-failed: ## rerun only what failed
+	@python3 .ci/run-tests.py failed
 
 test-swift: ## run all unit tests
 	@Sources/Scripts/setup.sh packages tools reference

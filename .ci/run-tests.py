@@ -1,5 +1,5 @@
 """Runs the suites of `make test`, or with `system` those of `make test-system`. It goes on after a failed test, and its last line counts all tests.
-With `unit RaftTests` it builds and runs only that test target.
+With `unit RaftTests` it builds and runs only that test target. With `failed` it repeats what has not passed in the last run of each suite.
 
 Suites that mostly wait run side by side; each draws its own ports (etcdtest.server.free_port).
 What two of them print is never mixed: one prints at once, the other when the first is done. Exit status 0 only if every step
@@ -16,6 +16,12 @@ import threading
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
+sys.path += [str(ROOT / ".ci"), str(ROOT / "Tests/Support")]
+
+from allowed_skips import complaint_about_skip  # noqa: E402
+from run_record import RunRecord  # noqa: E402
+
+LOGS = ROOT / ".build/log"
 PYTHON = str(ROOT / ".build/venv/bin/python")
 COUNTS = "{} passed, {} failed, {} skipped"
 
@@ -36,8 +42,13 @@ def swift_counts(output: str) -> tuple[int, int, int]:
     closing = re.search(r"Test run with (\d+) tests?", output)
     total = int(closing.group(1)) if closing else 0
     failed = len(re.findall(r"^✘ Test (?!run).* failed after", output, re.M))
-    skipped = len(re.findall(r"^[➜↷✂–-]+ ?Test .* skipped", output, re.M))
+    skipped = len(skips(output))
     return total - failed - skipped, failed, skipped
+
+
+def skips(output: str) -> list[str]:
+    """The lines about skipped tests, with their reasons."""
+    return re.findall(r"^(?:[➜↷✂–-]+ ?Test .* skipped|SKIPPED ).*$", output, re.M)
 
 
 def pytest_counts(output: str) -> tuple[int, int, int]:
@@ -71,7 +82,9 @@ class PassingTests:
 
 
 def pytest_step(name: str, folder: str, *options: str, before=()) -> Step:
-    command = [*before, PYTHON, "-m", "pytest", "-c", "Tests/pytest.ini", "--rootdir", "Tests", "-rfEs", *options, folder]
+    file_name = re.sub(r"\W+", "-", name)
+    records = ["-p", "ci_plugin", f"--file-times={LOGS}/times/{file_name}.tsv", f"--failures={LOGS}/failures/{file_name}.json"]
+    command = [*before, PYTHON, "-m", "pytest", "-c", "Tests/pytest.ini", "--rootdir", "Tests", "-rfEs", *records, *options, folder]
     return Step(name, command, pytest_counts)
 
 
@@ -145,7 +158,7 @@ It needs root, and installs Docker, systemd and Chromium."""
 
 SYSTEM_STAGES = [
     [
-        [Step("release", ["sh", "Sources/Scripts/release.sh"], needed=True)],
+        [Step("release", ["sh", "Sources/Scripts/release.sh", "--without-simulator"], needed=True)],
         [
             Step("setup", [*BESIDE_BUILD, "sh", "Sources/Scripts/setup.sh", "tests"], needed=True),
             BUILD_UNIT_TESTS,
@@ -170,11 +183,15 @@ SYSTEM_STAGES = [
             # Its days mostly wait. The common conftest.py would draw a new seed for each run.
             pytest_step("bad day", "Tests/BadDayTests", "--noconftest", "-n", "2", "--dist", "load"),
         ],
-        [simulation("dist", 20)],
+        [
+            Step("build the simulator", [*BESIDE_BUILD, "sh", "Sources/Scripts/release.sh", "etcd-sim"], needed=True),
+            simulation("dist", 20),
+        ],
     ],
     # Alone: an idle priority does not give way to containers, which are in other control groups.
     [[pytest_step("process, timed", "Tests/ProcessTests", "-m", "timed")]],
 ]
+SUITES = {"test": STAGES, "test-system": SYSTEM_STAGES}
 
 
 def stages_of_test_target(target: str) -> list[list[list[Step]]]:
@@ -223,7 +240,10 @@ class Printer:
 
 
 class Results:
-    def __init__(self):
+    def __init__(self, record: RunRecord | None, has_strict_skips: bool):
+        self.record = record
+        self.has_strict_skips = has_strict_skips
+        self.skips: list[str] = []
         self.totals = [0, 0, 0]
         self.broken: list[str] = []
         self.complaints: list[str] = []
@@ -233,6 +253,10 @@ class Results:
 
     def add(self, step: Step, status: int, counts: tuple[int, int, int], output: str) -> None:
         with self.lock:
+            self.skips += skips(output)
+            if self.record:
+                # pytest has other statuses for a run that it has not completed.
+                self.record.note(step.name, has_passed=status == 0, has_run_all=status == 1 and counts[1] > 0)
             if status != 0:
                 self.broken.append(step.name)
                 self.complaints += complaints(output)
@@ -269,6 +293,10 @@ def run_lane(steps: list[Step], say, results: Results) -> None:
         if step.count and counts[0] + counts[1] == 0:
             say(f"=== {step.name}: ran no test\n")
             status = status or 1
+        unlisted_skips = list(filter(None, map(complaint_about_skip, skips(output)))) if results.has_strict_skips else []
+        if unlisted_skips:
+            results.complaints += unlisted_skips
+            status = status or 1
         outcome = COUNTS.format(*counts) if step.count else "failed" if status else "ok"
         results.ran.append(f"  {step.name:32}{time.monotonic() - began:6.0f} s   {outcome}")
         results.add(step, status, counts, output)
@@ -297,21 +325,65 @@ def run_stage(lanes: list[list[Step]], results: Results) -> None:
         thread.join()
 
 
-def main(stages, not_run: str = "") -> int:
-    results, began = Results(), time.monotonic()
+def summary(results: Results, seconds: float, not_run: str) -> str:
+    lines = [f"\nThis ran in {seconds / 60:.1f} minutes, with SEED={SEED}:", *results.ran, not_run]
+    if results.skips:
+        lines += ["\nThese tests were skipped:", *results.skips]
+    if results.broken:
+        # Whoever reads only the end of a long log finds the reasons there.
+        lines += ["", *(line[:1000] for line in results.complaints[:50]), ""]
+        if results.record:
+            lines.append("To rerun only what failed: make test-failed")
+        lines.append(f"failed: {', '.join(results.broken)}")
+    return "\n".join([*lines, COUNTS.format(*results.totals)])
+
+
+def main(stages, not_run: str = "", record: RunRecord | None = None, has_strict_skips: bool = False) -> int:
+    results, began = Results(record, has_strict_skips), time.monotonic()
     for lanes in stages:
         if not results.stopped:
             run_stage(lanes, results)
-    print(f"\nThis ran in {(time.monotonic() - began) / 60:.1f} minutes, with SEED={SEED}:", *results.ran, not_run, sep="\n")
-    if results.broken:
-        # Whoever reads only the end of a long log finds the reasons there.
-        print("\n" + "\n".join(line[:1000] for line in results.complaints[:50]))
-        print(f"\nfailed: {', '.join(results.broken)}")
-    print(COUNTS.format(*results.totals))
+    text = summary(results, time.monotonic() - began, not_run)
+    print(text)
+    if record:
+        record.file.with_suffix(".summary").write_text(text + "\n", encoding="utf-8")
     return 1 if results.broken else 0
+
+
+def run_suite(name: str, is_rerun: bool = False) -> int:
+    """A rerun also repeats the builds, because the sources may have changed."""
+    file = LOGS / f"{name}.json"
+    steps = [step for lanes in SUITES[name] for lane in lanes for step in lane]
+    record = RunRecord.load(file) if is_rerun else RunRecord(file, SEED, {step.name: False for step in steps})
+    record.save()
+    is_system = name == "test-system"
+    for step in steps:
+        if step.count is pytest_counts:
+            step.command += ["--only-failures"] if record.remaining.get(step.name) else []
+            step.command += ["--strict-skips"] if is_system else []
+    stages = [[[step for step in lane if step.needed or step.name in record.remaining] for lane in lanes] for lanes in SUITES[name]]
+    return main(stages, "" if is_system else NOT_RUN, record, has_strict_skips=is_system)
+
+
+def rerun_failed() -> int:
+    """Each suite gets its own process, with the seed of its last run."""
+    records = {name: RunRecord.load(file) for name in SUITES if (file := LOGS / f"{name}.json").exists()}
+    if not records:
+        sys.exit(f"{LOGS} has no record of an earlier run: run `make test` or `make test-system` first")
+    status = 0
+    for name, record in records.items():
+        if not record.remaining:
+            print(f"make {name}: nothing failed in the last run", flush=True)
+        elif subprocess.run([sys.executable, __file__, "rerun", name], env={**os.environ, "SEED": record.seed}).returncode != 0:
+            status = 1
+    return status
 
 
 if __name__ == "__main__":
     if sys.argv[1:2] == ["unit"]:
         sys.exit(main(stages_of_test_target(sys.argv[2])))
-    sys.exit(main(SYSTEM_STAGES) if sys.argv[1:] == ["system"] else main(STAGES, NOT_RUN))
+    if sys.argv[1:2] == ["rerun"]:
+        sys.exit(run_suite(sys.argv[2], is_rerun=True))
+    if sys.argv[1:] == ["failed"]:
+        sys.exit(rerun_failed())
+    sys.exit(run_suite("test-system" if sys.argv[1:] == ["system"] else "test"))

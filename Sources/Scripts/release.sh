@@ -1,7 +1,7 @@
 #!/bin/sh
 # Builds static executables and writes them to .build/dist: all programs and the tests' crash-probe, or those that are named. The build has
 # its own folder, because its flags differ from those of `swift build`, and each would rebuild everything after the other.
-# BUILD_FLAGS holds more flags for `swift build`.
+# The argument --without-simulator builds all except etcd-sim. BUILD_FLAGS holds more flags for `swift build`.
 # With RELEASE_FOR=amd64 or arm64 they are those of a release, with Debian trixie's libraries in place of this machine's, in .build/dist-ARCH.
 set -eu
 root=$(cd "$(dirname "$0")/../.." && pwd)
@@ -25,7 +25,11 @@ libraries="-Xlinker -lzstd -Xlinker -lz"
 shipped=$(sed -n '/^let executables/,/^]/s/^ *(\{0,1\}"\([a-z-]*\)",.*/\1/p' Package.swift | grep -v '^wire-generator$')
 # The suite comes first: it has nearly all modules, so no processor waits for the last module of a smaller program.
 shipped="etcd-suite $(echo "$shipped" | grep -vx etcd-suite) crash-probe"
-if [ $# -gt 0 ]; then shipped=$*; fi
+case $* in
+"") ;;
+--without-simulator) shipped=$(echo "$shipped" | sed "s/etcd-sim//") ;;
+*) shipped=$* ;;
+esac
 
 # Release.commit is this text until it is overwritten. A copy of the sources that is no clone may name its commit in COMMIT.
 unknown="unknown (not built by make in a git clone)"

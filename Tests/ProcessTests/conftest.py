@@ -111,7 +111,7 @@ def _shared_engine():
     try:
         engine = dockerengine.Engine()
     except dockerengine.Unavailable as reason:
-        pytest.skip(f"no Docker engine here, the stories run only with local processes: {reason}")
+        pytest.skip(f"no Docker engine here: {reason}")
     try:
         engine.build("etcd-swift:latest")
         engine.build_names()

@@ -1,6 +1,9 @@
 """`make test`'s own program: what it prints of suites that run side by side, and its closing line."""
 
 import importlib.util
+import os
+import shutil
+import subprocess
 import sys
 
 import pytest
@@ -82,3 +85,54 @@ def test_the_reasons_of_failures_are_repeated_at_the_end(runner, capfd, tmp_path
     printed, closing = capfd.readouterr().out.split("=== suite: exit 1")
     assert "A: c" not in printed and "Fatal error: stopped here" in printed
     assert [line in closing for line in lines] == [False, False, False, True, True, False, False, True]
+
+
+@pytest.fixture
+def suite(runner, tmp_path, capfd):
+    """Runs a suite that consists of one test file and one other step. Returns the status and the summary."""
+    (tmp_path / "Tests").mkdir()
+    shutil.copy(paths.ROOT / "Tests/pytest.ini", tmp_path / "Tests")
+    (tmp_path / "Tests/Support").symlink_to(paths.ROOT / "Tests/Support")
+    runner.ROOT = tmp_path
+    runner.LOGS = tmp_path / "log"
+
+    def run(name, tests, is_rerun=False):
+        (tmp_path / "Tests/test_sample.py").write_text(f"import pytest\n{tests}\n")
+        runner.SUITES[name] = [[[runner.pytest_step("sample", "Tests/test_sample.py")], [step(runner, "other", 1, passed=10)]]]
+        status = runner.run_suite(name, is_rerun)
+        return status, capfd.readouterr().out.partition("This ran in")[2]
+    return run
+
+
+@pytest.mark.parametrize(("name", "reason", "expected"), [
+    ("test", "no Docker engine", 0), ("test-system", "no Docker engine", 1), ("test-system", "only `make test-long` runs it", 0)])
+def test_a_skip_is_reported_and_fails_the_system_tests_unless_it_is_listed(suite, name, reason, expected):
+    status, summary = suite(name, f"def test_a(): pass\ndef test_b(): pytest.skip({reason!r})")
+    assert status == expected and reason in summary
+
+
+def test_an_unlisted_skip_of_a_swift_test_fails(runner):
+    skipping = runner.Step("unit", ["echo", '➜ Test "imports" skipped: "needs upstream etcd"\nTest run with 2 tests'], runner.swift_counts)
+    assert runner.main([[[skipping]]]) == 0
+    assert runner.main([[[skipping]]], has_strict_skips=True) == 1
+
+
+def test_a_rerun_repeats_only_the_failed_tests(suite, runner):
+    status, summary = suite("test", "def test_a(): pass\ndef test_b(): assert False")
+    assert status == 1 and "make test-failed" in summary
+    assert (runner.LOGS / "times/sample.tsv").read_text().endswith("\ttest_sample.py\n")
+    status, summary = suite("test", "def test_a(): pass\ndef test_b(): pass", is_rerun=True)
+    assert (status, summary.splitlines()[-1]) == (0, "1 passed, 0 failed, 0 skipped")
+    assert not runner.RunRecord.load(runner.LOGS / "test.json").remaining
+
+
+def test_a_rerun_repeats_all_tests_of_an_interrupted_step(suite):
+    assert suite("test", "def test_a(): assert False\ndef test_b(): raise KeyboardInterrupt")[0] == 1
+    assert suite("test", "def test_a(): pass\ndef test_b(): pass", is_rerun=True)[1].endswith("\n2 passed, 0 failed, 0 skipped\n")
+
+
+def test_ci_runs_the_system_tests_after_a_failure_and_still_fails(tmp_path):
+    (tmp_path / "make").write_text('#!/bin/sh\necho "ran $1"\n[ "$1" = test-system ]\n')
+    (tmp_path / "make").chmod(0o755)
+    done = subprocess.run(["bash", paths.ROOT / ".ci/run"], env={"PATH": f"{tmp_path}:{os.defpath}"}, capture_output=True, text=True)
+    assert done.returncode != 0 and "ran test-system" in done.stdout

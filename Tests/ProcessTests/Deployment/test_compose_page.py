@@ -1,4 +1,4 @@
-"""The commands of docs/start/compose.md, in the page's order. The test causes each failure before it follows the recovery."""
+"""The commands of docs/start/compose.md and docs/recover/compose-recovery.md. The test causes each failure before it follows the recovery."""
 
 import contextlib
 import re
@@ -21,6 +21,9 @@ class Reader:
     def follow(self, *headings):
         for heading in headings:
             follow(self.standard_output, self.page, heading)
+
+    def recover(self, heading):
+        follow(self.standard_output, "docs/recover/compose-recovery.md", heading)
 
     def etcdctl(self, words, service="etcd0"):
         return until(lambda: [self.standard_output(f"docker compose exec {service} etcdctl {words}")], self.checkout.logs, pause=0.5)[0]
@@ -50,7 +53,7 @@ def test_the_common_tasks_and_a_lost_password(reader):
     reader.follow("Log in from an application", "Back up", "Restore", "The fourth member")
     assert reader.etcdctl("member list").count("started") == 3
     reader.etcdctl("user passwd root --interactive=false <<< forgotten")
-    reader.follow("The password is lost")
+    reader.recover("The password is lost")
     assert reader.etcdctl("get hello") == "hello\nworld\n"
     # Without a quorum no login works, so doctor knows the members only by their IDs.
     reader.checkout.do("docker compose stop etcd1 etcd2")
@@ -73,16 +76,16 @@ def test_a_full_quota_a_lost_volume_and_a_lost_majority(reader):
     assert "NOSPACE" in notice and "is ready" not in notice
     report = checkout.refused(notice.partition("the fix:")[2].strip() + " --observe 1s")
     checkout.do(next(line for line in report.splitlines() if "etcdctl defrag" in line))
-    reader.follow("The quota is full")
+    reader.recover("The quota is full")
 
     reader.lose_volume("etcd1")
     checkout.do("docker compose up --detach")
     until(lambda: "docker compose -p etcd run --rm admin restore-member etcd1" in checkout.do("docker compose logs etcd1"), checkout.logs, pause=1)
-    reader.follow("A volume is lost")
+    reader.recover("A volume is lost")
     assert reader.etcdctl("get hello", "etcd1") == "hello\nworld\n"
 
     reader.etcdctl("put last write")
     reader.lose_volume("etcd1")
     reader.lose_volume("etcd2")
-    reader.follow("A majority is lost")
+    reader.recover("A majority is lost")
     assert reader.etcdctl("get last", "etcd2") == "last\nwrite\n"

@@ -75,7 +75,7 @@ def test_the_readmes_stories(engine, shell, way):
         if "down" in command.split():
             until(lambda: all_four_agree(engine, shell, compose), "all four members agree", pause=1)
             if way == "static":
-                follow(shell, "docs/start/compose.md", "confd and metad")
+                follow(shell, "docs/start/compose-services.md", "confd and metad")
                 shell("docker compose rm --stop --force confd metad && docker volume rm etcd_confd")
         printed = shell(command.replace("docker compose", compose))
         assert re.fullmatch(pattern, printed), f"{command}\n{printed}"
@@ -124,7 +124,7 @@ def test_a_site_is_lost_and_comes_back(engine, shell, tmp_path):
             engine.docker("volume", "rm", f"etcd-sites_{lost_volume}")
         shell(f"{compose} up --detach")
 
-    commands = list(stories("docs/start/compose.md", "Two sites"))
+    commands = list(stories("docs/start/compose-sites.md", "Fail over and back"))
     for word in ("up", "status", "kill", "takeover", "start", "rejoin", "move"):
         assert any(word in command.split() for command, _ in commands), f"the manual has no {word}"
     for command, pattern in commands:

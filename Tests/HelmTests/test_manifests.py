@@ -15,7 +15,11 @@ from etcdtest import paths
 from etcdtest.prometheus import RULES, promtool
 
 TEXT = "it's \"a\": {{ .b }} $(C) \\ #d\n---\nkind: Pod\t<ü😀> "
-PAGE = (paths.ROOT / "docs/start/kubernetes.md").read_text()
+PAGES = [
+    "docs/start/kubernetes.md", "docs/reference/chart-values.md", "docs/operate/kubernetes-security.md", "docs/recover/kubernetes-backups.md",
+    "docs/recover/kubernetes-recovery.md", "docs/start/bitnami-chart.md",
+]
+MANUAL = "".join((paths.ROOT / page).read_text() for page in PAGES)
 DEFAULTS = yaml.safe_load((CHART / "values.yaml").read_text())
 MONITORED = {"metrics.enabled": True, "metrics.podMonitor.enabled": True, "backup.enabled": True}
 RESTORE = {"startFromSnapshot.enabled": True, "auth.rbac.rootPassword": "x"}
@@ -53,7 +57,7 @@ VALUES = {
     "earlier-values": MONITORED | dict.fromkeys(["rbac", "serviceAccount", "recovery", "updateStrategy"]),
     "recovery": EVERYTHING | {"recovery": {"restore": "1-1", "autoRestore": True}, "startFromSnapshot.identitySecret": "1"},
     "recovery-file": {"recovery.restore": "1-1", "startFromSnapshot.existingClaim": "snapshots", "startFromSnapshot.snapshotFilename": TEXT},
-} | PARENT_VALUES | {f"page-{number}": yaml.safe_load(text) for number, text in enumerate(re.findall(r"(?s)```yaml\n(?!apiVersion)(.*?)```", PAGE))}
+} | PARENT_VALUES | {f"page-{number}": yaml.safe_load(text) for number, text in enumerate(re.findall(r"(?s)```yaml\n(?!apiVersion)(.*?)```", MANUAL))}
 
 
 def check(manifests) -> None:
@@ -189,5 +193,5 @@ def test_the_page_names_every_value():
             yield name
             if schema["properties"][name].get("additionalProperties") is False:
                 yield from names(value, schema["properties"][name])
-    written = set(re.findall(r"\w+", " ".join(re.findall(r"`([^`\n]+)`", PAGE))))
+    written = set(re.findall(r"\w+", " ".join(re.findall(r"`([^`\n]+)`", MANUAL))))
     assert set(names(DEFAULTS, json.loads((CHART / "values.schema.json").read_text()))) - written == set()

@@ -1,4 +1,4 @@
-# docs/start/kubernetes.md describes these values. Values shared with the bitnami chart mean the same. No value is evaluated as a template.
+# docs/reference/chart-values.md describes these values. Values shared with the bitnami chart mean the same. No value is evaluated as a template.
 
 # The number of members. Three survive one failure, five survive two.
 replicaCount: 3

@@ -1,7 +1,7 @@
 import EtcdBase
 import EtcdWire
 
-/// The format of a file of recorded changes (docs/recover/continuous-backups.md), and a cursor over its records. Trusts nothing in the file.
+/// The format of a file of recorded changes (docs/develop/byte-formats.md), and a cursor over its records. Trusts nothing in the file.
 /// Pure functions.
 ///
 /// A file is a header, records, and the CRC-32C of both. A record is a kind, a length and so many bytes, so that the records of two files that follow

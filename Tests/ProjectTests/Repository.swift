@@ -34,7 +34,7 @@ struct Repository {
         while let folder = folders.popLast() {
             for url in try FileManager.default.contentsOfDirectory(at: root.appending(path: folder), includingPropertiesForKeys: nil) {
                 let name = url.lastPathComponent
-                if name.hasPrefix(".build") || [".git", "__pycache__", "Package.resolved"].contains(name) { continue }
+                if name.hasPrefix(".build") || [".git", "__pycache__", "Package.resolved", "default.etcd"].contains(name) { continue }
                 paths.insert(folder + name)
                 if url.hasDirectoryPath {
                     if name != "Generated" { folders.append(folder + name + "/") }

@@ -5,6 +5,8 @@ import Glibc
 /// The ways in which a program can crash.
 enum Failure: String, CaseIterable {
     case overflow, badIndex, failedCheck, duplicateKey, stackOverflow, faultInC, nullCall, abort, damagedHeap
+    /// Only a sanitizer notices these.
+    case bufferOverrun, largeBufferOverrun, releasedBuffer, dataRace
 
     /// The optimizer does not know this value.
     private static var one: Int { Int(min(getpid(), 1)) }
@@ -21,6 +23,10 @@ enum Failure: String, CaseIterable {
         case .nullCall: unsafe unsafeBitCast(one - 1, to: (@convention(c) () -> Void).self)()
         case .abort: Glibc.abort()
         case .damagedHeap: Self.damageHeap()
+        case .bufferOverrun: SilentBug.overrunBuffer(capacity: 64)
+        case .largeBufferOverrun: SilentBug.overrunBuffer(capacity: SpareBlocks.blockBytesMin)
+        case .releasedBuffer: SilentBug.writeToReleasedBuffer()
+        case .dataRace: SilentBug.race()
         }
         print("the probe has not crashed")
     }

@@ -1,4 +1,5 @@
 // Fails in the way that its arguments name, for Tests/ProcessTests/Member/test_crash_reports.py. It is built like a release, and is not shipped.
+// The builds with a sanitizer run it to check that bugs are reported.
 //   crash-probe FAILURE [SITUATION]
 import CommandLine
 import Glibc

@@ -34,9 +34,11 @@ struct SimulatorProgram {
             exit(2)
         }
         if let bug = wanted.bug { plant(bug) }
+        CrashNotice.install()
         var seed = wanted.first
         while seed <= wanted.last ?? .max {
             if let limit = wanted.limit, Clock.now - began > limit { break }
+            CrashNotice.set("seed \(seed) has crashed; repeat it with: \(command(repeating: seed, wanted))")
             let run = Run(wanted.options(seed: seed))
             note(run)
             if wanted.checksDeterminism { compare(run, wanted) }
@@ -89,10 +91,27 @@ struct SimulatorProgram {
         let again = Run(options)
         print("\nseed \(run.seed) (\(run.profile.rawValue)), \(run.members) members, failed at \(run.length.seconds) s of virtual time")
         print(again.history ?? "")
+        print("repeat it with: \(command(repeating: run.seed, wanted))")
+        // A crash in a later seed must not lose this report.
+        fflush(nil)
+    }
+
+    private func command(repeating seed: UInt64, _ wanted: SimulatorArguments) -> String {
         let flags = [
             wanted.profile.map { " --profile \($0.rawValue)" }, wanted.founders.map { " --members \($0)" }, wanted.bug.map { " --bug \($0)" },
         ].compactMap { $0 }.joined()
-        print("repeat it with: etcd-sim run --seed \(run.seed) --time \(wanted.duration.nanoseconds / 1_000_000_000)s\(flags)")
+        return "etcd-sim run --seed \(seed) --time \(wanted.duration.nanoseconds / 1_000_000_000)s\(flags)"
+    }
+
+    /// Whether this build evaluates `assert`. An optimized build does so only with `-assert-config Debug`.
+    private var hasAssertions: Bool {
+        var isEvaluated = false
+        func evaluate() -> Bool {
+            isEvaluated = true
+            return true
+        }
+        assert(evaluate())
+        return isEvaluated
     }
 
     private mutating func progress(isLast: Bool) {
@@ -109,6 +128,7 @@ struct SimulatorProgram {
             print("\(isatty(1) == 1 ? "\r" : "")\(line)")
             print("faults: \(kinds)")
             print("snapshots received \(coverage.snapshotsInstalled), entries applied \(coverage.applied), requests \(coverage.requests)")
+            print("assertions: \(hasAssertions ? "on" : "off")")
         } else if isatty(1) == 1 {
             print("\r\(line)", terminator: "")
             fflush(nil)

@@ -105,6 +105,18 @@ def simulate(*arguments: str) -> subprocess.CompletedProcess:
         [SIMULATOR, "run", "--quiet", "--time", LENGTH, *arguments], capture_output=True, text=True, errors="replace", timeout=3600)
 
 
+def search(bug: str, profile: str) -> subprocess.CompletedProcess:
+    """An assertion may notice the bug before a rule does. The search then continues with the next seed, because the rules are under test."""
+    first = 1
+    while True:
+        run = simulate("--seeds", f"{first}..{SEEDS}", "--profile", profile, "--bug", bug)
+        stopped = re.search(r"Assertion failed.*seed (\d+) has crashed", run.stderr, re.S)
+        if not stopped or int(stopped[1]) == SEEDS:
+            return run
+        exposing.setdefault(profile, set()).add(int(stopped[1]))
+        first = int(stopped[1]) + 1
+
+
 def test_every_planted_bug_has_a_test():
     message = simulate("--bug", "?").stderr
     assert set(re.findall(r"\w+", message.partition("choose from")[2])) == set(BUGS) | set(EXPLORED_BUGS)
@@ -113,7 +125,7 @@ def test_every_planted_bug_has_a_test():
 @pytest.mark.parametrize("bug", BUGS)
 def test_the_bug_is_caught(bug):
     profile = BUGS[bug]
-    run = simulate("--seeds", f"1..{SEEDS}", "--profile", profile, "--bug", bug)
+    run = search(bug, profile)
     assert run.returncode == 1, f"{SEEDS} seeds, and nothing was found:\n{run.stdout[-2000:]}{run.stderr[-2000:]}"
     seed = re.search(r"^seed (\d+) ", run.stdout, re.M)
     broken = re.findall(r"^\s*(?:[\d.]+ s\s+)?VIOLATION.*", run.stdout, re.M)

@@ -1,5 +1,7 @@
 """Leaders are killed in clusters with other releases. Clients may get errors, but no write runs twice and no acknowledged one is lost."""
 
+import filecmp
+
 import pytest
 
 from counters import KILLS, Counters
@@ -13,8 +15,8 @@ TIMING = {"heartbeat": 50, "election": 500}
 # Longer than an election, so that a call still waits when a member could propose it again.
 CLIENT_TIMEOUT_SECONDS = 1.5
 
-OTHER_RELEASES = pytest.mark.parametrize("other", [
-    "3.5.16", pytest.param("earlier", marks=pytest.mark.skipif(not paths.EARLIER.exists(), reason=".ci/earlier.sh builds the earlier release"))])
+EARLIER_RELEASE = pytest.param("earlier", marks=pytest.mark.skipif(not paths.EARLIER.exists(), reason=".ci/earlier.sh builds the earlier release"))
+OTHER_RELEASES = pytest.mark.parametrize("other", ["3.5.16", EARLIER_RELEASE])
 
 
 def kill_as_leader(cluster, counters: Counters, victim) -> None:
@@ -22,6 +24,25 @@ def kill_as_leader(cluster, counters: Counters, victim) -> None:
     counters.move_to(cluster.others(victim))
     victim.kill()
     counters.go_on()
+
+
+@pytest.mark.parametrize("other", [EARLIER_RELEASE])
+def test_a_rolling_upgrade_with_clean_stops_neither_loses_nor_doubles_a_write(clusters, other):
+    """Clients also write to the member that stops. Each member leads before and after its upgrade."""
+    assert not filecmp.cmp(paths.EARLIER, paths.OURS, shallow=False), "the earlier release is the program under test"
+    cluster = clusters(other, other, other, **TIMING)
+    with Counters(cluster, cluster.members, timeout=CLIENT_TIMEOUT_SECONDS) as counters:
+        for member in cluster.members:
+            cluster.move_leader(member)
+            counters.go_on(calls=50)
+            member.stop()
+            counters.move_to(cluster.others(member))
+            member.kind, member.binary = "ours", paths.OURS
+            member.start()
+            cluster.wait_health()
+            cluster.move_leader(member)
+            counters.move_to(cluster.members)
+    counters.check()
 
 
 @OTHER_RELEASES

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Searches with libFuzzer for bytes from outside that break a rule of Tests/FuzzTests. The build has its own folder, because libFuzzer
-# needs its own code in every module.
-#   fuzz.sh              each target for MINUTES minutes (10), or only the one that TARGET names
+# and AddressSanitizer need their own code in every module.
+#   fuzz.sh              each target for MINUTES minutes (10) or FUZZ_SECONDS seconds, or only the one that TARGET names
 #   fuzz.sh FILE...      runs these inputs of TARGET, such as one that was found
 #   fuzz.sh build        only builds
 # What a search has learnt stays in .build/fuzz/corpus, and the next one begins with it. An input that breaks a rule is in .build/fuzz/found.
@@ -9,7 +9,8 @@ set -eu
 cd "$(dirname "$0")/.."
 scratch=.build/fuzz
 fuzz=$scratch/debug/fuzz
-LIBFUZZER=1 Sources/Scripts/build.sh fuzz --scratch-path "$scratch" --sanitize=fuzzer -debug-info-format dwarf --product fuzz
+LIBFUZZER=1 BUILD_NAME=fuzz .ci/debug-build.sh --scratch-path "$scratch" --sanitize=fuzzer --sanitize=address --disable-index-store \
+    -Xswiftc -gline-tables-only --product fuzz
 [ "${1:-}" != build ] || exit 0
 
 # libFuzzer shows where the process ended, and keeps the input. Swift's own report would take its place.
@@ -18,6 +19,12 @@ mkdir -p "$scratch/found" "$scratch/tmp"
 export TMPDIR=$PWD/$scratch/tmp
 if [ $# -gt 0 ]; then exec "$fuzz" "$@"; fi
 
+if ! PLANTED_OVERRUN=1 "$fuzz" -runs=0 2>&1 | grep -q "AddressSanitizer: heap-buffer-overflow"; then
+    echo "fuzz: AddressSanitizer has not reported the planted overrun, so it would miss real bugs. Check the flags of this build." >&2
+    exit 1
+fi
+
+seconds=${FUZZ_SECONDS:-$((${MINUTES:-10} * 60))}
 failed=
 all=$(tr -d '\n,' <Tests/FuzzTests/FuzzTarget.swift | sed 's/.*static let all = \[\([^]]*\)\].*/\1/')
 for target in ${TARGET:-$all}; do
@@ -29,9 +36,10 @@ for target in ${TARGET:-$all}; do
     [ ! -d "$known" ] || cp "$known"/* "$corpus"
     set -- "$corpus"
     [ ! -s "$corpus.words" ] || set -- "$@" -dict="$corpus.words"
-    echo "fuzz: $target for ${MINUTES:-10} minutes (log: $log)"
-    if TARGET=$target "$fuzz" "$@" -max_total_time=$((${MINUTES:-10} * 60)) -max_len=4096 -timeout=10 \
-        -rss_limit_mb=2048 -use_value_profile=1 -artifact_prefix="$scratch/found/$target-" >"$log" 2>&1; then
+    echo "fuzz: $target for $seconds seconds (log: $log)"
+    # The limit on a single allocation finds code that trusts a length which an input only claims.
+    if TARGET=$target "$fuzz" "$@" -max_total_time="$seconds" -max_len=4096 -timeout=10 \
+        -rss_limit_mb=2048 -malloc_limit_mb=2048 -use_value_profile=1 -artifact_prefix="$scratch/found/$target-" >"$log" 2>&1; then
         tail -n 1 "$log"
     else
         failed="$failed $target"

@@ -1,4 +1,3 @@
-import CEtcdSystem
 import EtcdBase
 import EtcdPlatform
 
@@ -11,13 +10,19 @@ private let target: FuzzTarget = {
     return target
 }()
 
+/// Writes one byte after the memory of a buffer. `.ci/fuzz.sh` checks that AddressSanitizer reports it.
+private func overrunBuffer() {
+    var buffer = ByteBuffer(capacity: 64)
+    unsafe buffer.appendUninitialized(buffer.capacity) { room in
+        unsafe room.baseAddress?.storeBytes(of: 1, toByteOffset: room.count, as: UInt8.self)
+        return 0
+    }
+}
+
 /// Writes the seeds into the folder `SEEDS`, and the words beside it.
 @_cdecl("LLVMFuzzerInitialize")
 func prepare(_ count: UnsafeMutablePointer<CInt>, _ arguments: UnsafeMutablePointer<UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>>) -> CInt {
-    // Memory for a length that an input only claims ends the process.
-    var limit = rlimit()
-    (limit.rlim_cur, limit.rlim_max) = (2 << 30, 2 << 30)
-    unsafe _ = setrlimit(__rlimit_resource_t(RLIMIT_DATA.rawValue), &limit)
+    if environment("PLANTED_OVERRUN") != nil { overrunBuffer() }
     guard let folder = environment("SEEDS") else { return 0 }
     do throws(FileError) {
         for (number, seed) in target.seeds().enumerated() { try Files.replace("\(folder)/seed-\(number)", with: Bytes(seed)) }

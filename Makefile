@@ -5,7 +5,7 @@
 .PHONY: help up status logs learner promote snapshot restore replace chaos upgrade down test test-quick test-system test-swift
 .PHONY: test-conformance test-proxy test-process test-library test-released test-races test-upstream test-helm test-kubernetes test-arm64
 .PHONY: test-long bad-day sim sim-bugs fuzz bench soak release image install dist test-dist setup check fix generate check-generated
-.PHONY: references screenshots library-docs kubernetes-fields hot-functions clean test-failed
+.PHONY: test-failed test-addresses test-upgrade references screenshots library-docs kubernetes-fields hot-functions clean
 
 # The scripts of a zip file are not executable.
 $(shell [ -x Sources/Scripts/setup.sh ] || chmod +x .ci/run .ci/*.sh docker/*.sh Sources/Scripts/*.sh Sources/Executables/*/*.sh)
@@ -136,7 +136,19 @@ test-released: release ## run an earlier release's tests on today's programs
 	@Sources/Scripts/setup.sh tests docker
 	@$(PYTHON) Tests/ReleasedTests/run.py "$${RELEASED:-$$(.ci/release-commit.sh last)}" -k "$$ONLY"
 
-# Makes its own build.
+# Upgrades running clusters member by member while clients write, and checks that no acknowledged write is lost.
+# LAST_PROGRAMS=folder: the programs of the last release. By default they are built from the git history.
+test-upgrade: $(if $(ETCD_PROGRAMS),,release) ## test a rolling upgrade from the last release
+	@Sources/Scripts/setup.sh packages tools reference
+	@.ci/upgrade.sh
+
+# Makes its own build, and first checks that planted bugs are reported.
+# JOBS=n: the number of test files that run at a time.
+test-addresses: ## run the programs under AddressSanitizer
+	@Sources/Scripts/setup.sh packages tests
+	@.ci/addresses.sh
+
+# Makes its own build, and first checks that planted bugs are reported.
 test-races: ## run members under ThreadSanitizer
 	@Sources/Scripts/setup.sh packages tests
 	@.ci/races.sh
@@ -190,6 +202,8 @@ bad-day: release ## inject pairs of faults into a running deployment
 	@[ -n "$$SEED$$PAIR" ] || MINUTES=$${MINUTES:-10}; \
 	$(BAD_DAY) $${SEED:+--seed "$$SEED"} $${PAIR:+--pair "$$PAIR"} $${MINUTES:+--minutes "$$MINUTES"} $${JOBS:+--jobs "$$JOBS"} $${KEEP_GOING:+--keep-going}
 
+# Makes its own build, which is optimized and evaluates assertions. Each run begins with a new seed.
+# MINUTES=n: stops after this time.
 # SEED=n: runs only that seed.
 sim: ## simulate clusters with faults until interrupted
 	@Sources/Scripts/setup.sh packages
@@ -201,7 +215,9 @@ sim-bugs: ## check that the simulator finds each planted bug
 	@.ci/sim.sh build
 	$(PYTEST) --noconftest Tests/Core/SimulationTests/test_planted_bugs.py
 
+# Makes its own build, with AddressSanitizer.
 # MINUTES=n: the time for each fuzz target. The default is 10.
+# FUZZ_SECONDS=n: that time in seconds, for a short trial.
 # TARGET=wal: runs only that fuzz target.
 fuzz: ## fuzz the code that reads external input
 	@Sources/Scripts/setup.sh packages

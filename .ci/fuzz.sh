@@ -9,8 +9,9 @@ set -eu
 cd "$(dirname "$0")/.."
 scratch=.build/fuzz
 fuzz=$scratch/debug/fuzz
-LIBFUZZER=1 BUILD_NAME=fuzz .ci/debug-build.sh --scratch-path "$scratch" --sanitize=fuzzer --sanitize=address --disable-index-store \
-    -Xswiftc -gline-tables-only --product fuzz
+# SwiftPM passes several --sanitize flags on in a random order, which would recompile everything. The second one therefore goes to the compilers.
+LIBFUZZER=1 BUILD_NAME=fuzz .ci/debug-build.sh --scratch-path "$scratch" --sanitize=fuzzer -Xswiftc -sanitize=address -Xcc -fsanitize=address \
+    --disable-index-store -Xswiftc -gline-tables-only --product fuzz
 [ "${1:-}" != build ] || exit 0
 
 # libFuzzer shows where the process ended, and keeps the input. Swift's own report would take its place.

@@ -16,6 +16,7 @@ LIBFUZZER=1 BUILD_NAME=fuzz .ci/debug-build.sh --scratch-path "$scratch" --sanit
 
 # libFuzzer shows where the process ended, and keeps the input. Swift's own report would take its place.
 export SWIFT_BACKTRACE=enable=no
+export LSAN_OPTIONS=suppressions=.ci/fuzz-leaks.txt:print_suppressions=0
 mkdir -p "$scratch/found" "$scratch/tmp"
 export TMPDIR=$PWD/$scratch/tmp
 if [ $# -gt 0 ]; then exec "$fuzz" "$@"; fi

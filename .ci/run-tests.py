@@ -166,7 +166,7 @@ SYSTEM_STAGES = [
         ],
     ],
     [
-        [pytest_step("process", "Tests/ProcessTests", "-n", "4", "-m", "not timed", "--durations=15")],
+        [pytest_step("process", "Tests/ProcessTests", "-n", "5", "-m", "not timed", "--durations=15")],
         [
             pytest_step("conformance, the rest", "Tests/ConformanceTests", "-m", "system"),
             # `make test-long` has most other commands of etcdctl so too.
@@ -176,8 +176,6 @@ SYSTEM_STAGES = [
                 "conformance through etcd-proxy", "Tests/ConformanceTests/test_watch.py", "Tests/ConformanceTests/test_lease.py",
                 "Tests/ConformanceTests/test_locks.py", before=["env", "THROUGH=grpc"]),
             pytest_step("crashes without shared turns", *CRASH_TESTS, before=["env", "SHARED_TURNS=false"]),
-        ],
-        [
             # In one process, because its tests share the build of an application.
             pytest_step("library", "Tests/LibraryTests"),
             # Its days mostly wait. The common conftest.py would draw a new seed for each run.

@@ -6,8 +6,8 @@ set -eu
 cd "$(dirname "$0")/.."
 release=${1:-oldest}
 case $release in
-oldest) folder=.build/earlier script=.ci/release.sh product=etcd tools= ;;
-last) folder=.build/last script=Sources/Scripts/release.sh product=etcd-suite tools="etcdctl etcdutl etcd-admin etcd-backup etcd-proxy" ;;
+oldest) folder=.build/earlier scripts=.ci product=etcd tools= ;;
+last) folder=.build/last scripts=Sources/Scripts product=etcd-suite tools="etcdctl etcdutl etcd-admin etcd-backup etcd-proxy" ;;
 *) echo "earlier: the release is \"$release\": write oldest or last" >&2; exit 2 ;;
 esac
 commit=$(.ci/release-commit.sh "$release")
@@ -22,7 +22,7 @@ fi
 rm -rf "$folder"
 mkdir -p "$folder/source"
 git archive "$commit" | tar -x -C "$folder/source"
-COMMIT=$commit "$folder/source/$script" "$product"
+COMMIT=$commit "$folder/source/$scripts/release.sh" "$product"
 mv "$folder/source/.build/dist/$product" "$folder/etcd"
 for tool in $tools; do ln "$folder/etcd" "$folder/$tool"; done
 echo "$commit" >"$folder/commit"

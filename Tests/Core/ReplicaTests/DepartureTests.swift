@@ -39,19 +39,29 @@ import Testing
 }
 
 @Suite struct FirstElectionTests {
+    /// A real member connects to its peers only after it has applied the entries that name them.
+    private func connectedCluster(_ configuration: ReplicaConfiguration) throws -> TestCluster {
+        let cluster = try TestCluster(3, configuration)
+        cluster.cutOff = Set(cluster.members.map(\.id))
+        cluster.settle()
+        cluster.cutOff = []
+        cluster.settle()
+        return cluster
+    }
+
     @Test func `a cluster that starts has a leader before an election timeout has passed, if all are connected`() throws {
-        let cluster = try TestCluster()
+        let configuration = ReplicaConfiguration()
+        let cluster = try connectedCluster(configuration)
         let start = cluster.now
         cluster.elect()
         // Each member campaigns after 2 to 11 ticks. With the test cluster's seeds, the first one needs fewer than 10.
-        let configuration = ReplicaConfiguration()
         #expect(cluster.now - start < configuration.tick.scaled(by: Int64(configuration.electionTicks)))
     }
 
     @Test func `without the advance no member campaigns within an election timeout`() throws {
         var configuration = ReplicaConfiguration()
         configuration.initialElectionTickAdvance = false
-        let cluster = try TestCluster(3, configuration)
+        let cluster = try connectedCluster(configuration)
         cluster.advance(.milliseconds(900))
         let campaigns = cluster.messageCounts[.preVote] ?? 0
         #expect(campaigns == 0 && cluster.leader == nil)

@@ -60,7 +60,7 @@ def pytest_counts(output: str) -> tuple[int, int, int]:
 
 def complaints(output: str) -> list[str]:
     """One line about each failed test, with its reason."""
-    return re.findall(r"^(?:✘ Test .* recorded an issue .*\n↳ .*|(?:FAILED|ERROR) .*)$", output, re.M)
+    return re.findall(r"^(?:✘ Test .* recorded an issue .*(?:\n↳ .*)?|(?:FAILED|ERROR) .*)$", output, re.M)
 
 
 class PassingTests:

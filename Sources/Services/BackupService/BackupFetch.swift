@@ -180,7 +180,7 @@ final class BackupFetch {
         }
         if result.compactRevision > 0 { made.notes.append("compacted to revision \(result.compactRevision)") }
         made.notes.append("v2 keys, members and alarms are as of \(point.snapshot.time)")
-        made.hasExactUsers = result.finding.hasExactUsers
+        made.hasExactUsers = result.finding.hasExactUsers && !point.skipsSnapshotAfterInterruption(at: changes.revision, changes.states)
         if let seen = result.finding.lastSeenMilliseconds {
             made.warnings.append("users, roles and leases without keys were last checked at \(time(seen)), before the last revisions of this copy")
         } else {

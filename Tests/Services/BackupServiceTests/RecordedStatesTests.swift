@@ -1,6 +1,8 @@
 import Offline
 import Testing
 
+@testable import BackupService
+
 /// The cluster had no leases from revision 1 to 5, and from revision 7 to 9 one lease and other users. A revision was made each second.
 @Suite struct RecordedStatesTests {
     private func finding(_ goal: RecordedStates.Goal, at revision: Int64, base: Int64 = 1, users: Int64 = 2) -> RecordedStates.Finding {
@@ -13,6 +15,17 @@ import Testing
             recorded.add(leases: leases)
         }
         return recorded.finding(for: goal, at: revision, base: base, users: users)
+    }
+
+    @Test func `an interruption casts doubt on the users of an earlier snapshot, but not of the next one`() {
+        var recorded = RecordedStates()
+        for (time, users) in [(6000, 10), (10250, 0), (11000, 10)] as [(Int64, Int64)] {
+            let point = SteadyState.Point(milliseconds: time, revision: 2)
+            recorded.states.append(SteadyState(from: point, until: point, users: users, leases: 0))
+        }
+        #expect(recorded.losesTrackOfUsers(from: 4000, until: 12000))
+        #expect(!recorded.losesTrackOfUsers(from: 4000, until: 9000))
+        #expect(!recorded.losesTrackOfUsers(from: 10000, until: 12000))
     }
 
     @Test func `a point within a steady state is exact if the snapshot has its users`() {

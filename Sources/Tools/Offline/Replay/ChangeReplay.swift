@@ -15,7 +15,7 @@ package final class ChangeReplay {
     /// The last compaction to a revision up to `revision`, whenever it was done; 0 if none is known.
     package var compaction: Int64 { compactions.filter { $0 <= revision }.max() ?? 0 }
     package var compactions: [Int64] = []
-    private(set) var states = RecordedStates()
+    package private(set) var states = RecordedStates()
     /// By revision. A recorder writes one at the end of a file, and the cluster's when it goes on after a pause.
     private var digests: [Int64: Int64] = [:]
 

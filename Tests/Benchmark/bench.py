@@ -20,7 +20,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Support"))
 
 from etcdtest import cluster, paths  # noqa: E402
 from etcdtest.certificates import Authority, Security  # noqa: E402
-from etcdtest.server import Server  # noqa: E402
+from etcdtest.server import Server, free_port  # noqa: E402
 
 import catchup  # noqa: E402
 import failover  # noqa: E402
@@ -120,6 +120,10 @@ def measure_cases(program: pathlib.Path, cases: dict[str, Case], seconds: float)
             authority = Authority(folder) if secure else None
             security = authority and (lambda name: Security(authority, authority.issue(name)))
             with cluster.Cluster(["measured"] * count, secure=security) as running:
+                if secure:
+                    # On a shared port, etcd serves gRPC through Go's slower HTTP server. It advises against that set-up.
+                    for member in running.members:
+                        member.flags.append(f"--listen-client-http-urls=https://{member.host}:{free_port()}")
                 running.start()
                 for name, case in cases.items():
                     if (case.members, case.secure) == (count, secure):

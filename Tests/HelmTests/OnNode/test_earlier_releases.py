@@ -35,7 +35,8 @@ def test_a_release_of_the_last_chart_is_upgraded_in_place(etcd, each_helm, tmp_p
     etcd.settle()
     assert {pod["spec"]["containers"][0]["image"] for pod in etcd.pods().values()} == {"etcd-swift:latest"}
     assert identity() == earlier
-    etcd.await_backup(etcd.client.revision)
+    with etcd.client.paused():
+        etcd.await_backup(etcd.client.revision)
 
 
 def test_a_release_of_the_earlier_chart_is_upgraded_in_place_and_rolled_back(etcd, each_helm, tmp_path):

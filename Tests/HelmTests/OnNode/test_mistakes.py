@@ -44,7 +44,8 @@ def test_a_given_password_replaces_the_generated_one(etcd, each_helm):
     etcd.connect()
     etcd.settle()
     assert etcd.client.post("auth/authenticate", {"name": "root", "password": "chosen"})["token"]
-    etcd.await_backup(etcd.client.revision)
+    with etcd.client.paused():
+        etcd.await_backup(etcd.client.revision)
     etcd.helm("rollback", "etcd", 1)
     etcd.connect()
     etcd.settle()

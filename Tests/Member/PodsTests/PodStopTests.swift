@@ -43,6 +43,16 @@ struct PodStopTests {
         #expect(scene.step(2) == .stop)
     }
 
+    @Test func `only a deleted pod that was ready waits for the Service to remove it`() {
+        var scene = PodScene(serving: 4)
+        scene.terminate(0, 1, 2)
+        scene.pods[1]?.terminatedFor = .seconds(3)
+        scene.pods[2]?.hasBeenReady = false
+        scene.pods[3]?.terminatedFor = .zero
+        let delays = scene.pods.mapValues { PodRules(set: scene.state, own: $0).stopDelay }
+        #expect(delays == [0: .seconds(1), 1: .zero, 2: .zero, 3: .zero])
+    }
+
     @Test func `a scale of 0 removes nobody, and stops the highest number first`() {
         var scene = PodScene(serving: 3)
         scene.state.replicas = 0

@@ -12,10 +12,12 @@ extension FuzzTarget {
         let long = repeated(input, bytes: Self.shortBytes * Self.factor)
         // The first run pays for what is made only once.
         _ = try nanoseconds(short)
-        let (least, most) = (try nanoseconds(short), try nanoseconds(long))
-        try require(
-            most < 4 * Int64(Self.factor) * least + 30_000_000,
-            "\(long.count) bytes take \(most / 1000) µs, but \(short.count) take \(least / 1000) µs")
+        let shortTime = try nanoseconds(short)
+        let timeMax = 4 * Int64(Self.factor) * shortTime + 30_000_000
+        var longTime = try nanoseconds(long)
+        // AddressSanitizer releases freed memory in large batches, which can slow down any one run. A slow algorithm is slow in every run.
+        for _ in 0..<2 where longTime >= timeMax { longTime = try nanoseconds(long) }
+        try require(longTime < timeMax, "\(long.count) bytes take \(longTime / 1000) µs, but \(short.count) take \(shortTime / 1000) µs")
     }
 
     private func repeated(_ input: [UInt8], bytes: Int) -> [UInt8] {

@@ -75,7 +75,8 @@ def test_an_upgrade_does_not_restore():
 
 def test_a_pinned_tag_or_digest_is_not_dropped_with_a_parent_charts_image():
     parent = {"image.repository": "bitnamilegacy/etcd", "image.registry": "images.test"}
-    for given, used in {"0.1.0": "0.1.0", "v3.5.99-swift.0.1.0": "v3.5.99-swift.0.1.0", "3.5.21-debian-12-r6": "latest"}.items():
+    upstream_tags = {"3.5.21-debian-12-r6": "latest", "3.4.9-centos-7-r0": "latest", "3.3.13-ol-7-r21": "latest"}
+    for given, used in {"0.1.0": "0.1.0", "v3.5.99-swift.0.1.0": "v3.5.99-swift.0.1.0", **upstream_tags}.items():
         assert render(parent, {"image.tag": given}).pod()["containers"][0]["image"] == f"images.test/etcd-swift:{used}"
     with pytest.raises(Refused, match=r"set image\.repository=etcd-swift"):
         render(parent, {"image.digest": "sha256:" + "0" * 64})

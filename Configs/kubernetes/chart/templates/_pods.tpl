@@ -61,7 +61,7 @@ storageClassName: {{ eq . "-" | ternary "" . | quote }}
 
 {{/* Not empty if the tag is a version of such an image, such as 3.5.25-r1. Any other tag is the user's choice for etcd-swift. */}}
 {{- define "etcd-swift.hasUpstreamTag" -}}
-{{- $isVersion := regexMatch "^v?3([.][0-9]+)*(-debian-[0-9]+)?(-r[0-9]+)?$" (toString .Values.image.tag) }}
+{{- $isVersion := regexMatch "^v?3([.][0-9]+)*(-(debian|centos|ol)-[0-9]+)?(-r[0-9]+)?$" (toString .Values.image.tag) }}
 {{- if and (include "etcd-swift.hasUpstreamImage" .) $isVersion }}true{{ end }}
 {{- end }}
 

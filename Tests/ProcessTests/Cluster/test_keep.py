@@ -116,3 +116,23 @@ def test_a_minority_with_other_data_is_told_to_force(three, tmp_path):
     first.spawn()
     until(lambda: first.metric('etcd_swift_status{status="diverged"}') == 1, first.log)
     until(lambda: FORCE in keep([first], "--dry-run", code=1), first.log)
+
+
+def test_the_log_does_not_offer_the_command_to_a_member_that_would_refuse_it(three, tmp_path):
+    """All members were restored from the same snapshot, so the peers of the one that is restored again have its own history."""
+    first, others = three.members[0], three.members[1:]
+    snapshot = utl.save(first, tmp_path / "snapshot")
+    kill(three.members)
+    for member in three.members:
+        restore(member, snapshot)
+    spawn(three.members)
+    until(lambda: first.put(b"k", b"v"), first.log)
+    three.same_hash()
+    kill([first])
+    restore(first, snapshot)
+    until(lambda: others[0].put(b"k", b"later"), others[0].log)
+    earlier_log = first.log()
+    first.spawn()
+    until(lambda: "still runs with the cluster's earlier data" in first.log().removeprefix(earlier_log), first.log)
+    assert "own peers reject it" in keep([first], "--dry-run", code=1)
+    assert "cluster keep" not in first.log().removeprefix(earlier_log)

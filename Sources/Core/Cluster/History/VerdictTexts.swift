@@ -1,10 +1,10 @@
 import EtcdBase
+import EtcdWire
 
 /// Says to the operator why a member has come to its `Verdict`, and what to do. Decides nothing.
 package struct VerdictTexts {
-    private let own: MemberHistory
+    private let evidence: Evidence
     private let members: [ClusterMember]
-    private let callers: [Encounter]
     private let keepCommand: String
 
     private static let restoreAlike: String =
@@ -13,25 +13,35 @@ package struct VerdictTexts {
         + "directories"
 
     package init(_ evidence: Evidence, among members: [ClusterMember], keepCommand: String) {
-        own = evidence.own
-        callers = evidence.callers.map(\.encounter)
+        self.evidence = evidence
         self.keepCommand = keepCommand
         self.members = members
+    }
+
+    private var own: MemberHistory { evidence.own }
+
+    /// The advice to run `etcdctl cluster keep`. Empty if the command cannot help, because peers with this member's own history reject it.
+    private func offeringKeep(after introduction: String) -> String {
+        switch evidence.verdict(overruling: evidence.rivals.map(\.fingerprint)) {
+        case .goOn, .wait(.restoredDifferently): "\(introduction) run \(keepCommand)"
+        default: ""
+        }
     }
 
     package func text(_ reason: Verdict.Reason) -> String {
         switch reason {
         case .clusterServes(let peer):
             "this member was restored and serves no clients, because \(place(of: peer)) still runs with the cluster's earlier data. To finish the "
-                + "restore, stop that member, and restore it too. To keep the earlier data, stop this member, and replace it. "
-                + "To serve the restored data while that member runs, run \(keepCommand)"
+                + "restore, stop that member, and restore it too. To keep the earlier data, stop this member, and replace it"
+                + offeringKeep(after: ". To serve the restored data while that member runs,")
         case .peerHasData(let peer):
             "this member \(own.isBlank ? "is empty" : "began anew") and serves no clients, because \(place(of: peer)) has the cluster's data. To "
-                + "keep that data, stop this member, and replace it. To continue without that data, stop that member, or run \(keepCommand)"
+                + "keep that data, stop this member, and replace it. To continue without that data, stop that member"
+                + offeringKeep(after: ", or")
         case .recoveryAnswers(let peer):
             "this member serves no clients, because a restored or forced cluster answers at the address of \(place(of: peer)). To keep that "
-                + "cluster, stop this member, and replace it. To keep this member's data, stop the process at that address, "
-                + "or run \(keepCommand)"
+                + "cluster, stop this member, and replace it. To keep this member's data, stop the process at that address"
+                + offeringKeep(after: ", or")
         case .leftOver(let peer):
             "member \(peer.hex) has a different data directory than before, and runs in a cluster without this member: that cluster was "
                 + "bootstrapped again, and this data directory is left from the earlier one. To join the new cluster, move the directory away, and "
@@ -86,6 +96,7 @@ package struct VerdictTexts {
     }
 
     private func place(of id: MemberID) -> String {
+        let callers: [Encounter] = evidence.callers.map(\.encounter)
         let advertised: [String] = callers.filter { $0.peer.id == id }.compactMap(\.address).map { String($0.prefix(200)) }
         let urls: [String] = members.first { $0.id == id }?.peerURLs ?? advertised
         return "member \(id.hex)" + (urls.isEmpty ? "" : " at \(urls.joined(separator: ","))")
@@ -93,7 +104,7 @@ package struct VerdictTexts {
 
     private func difference(_ strangers: [MemberID: Origin]) -> String {
         let others: [String] = strangers.ordered { $0.key < $1.key }.map { id, origin in
-            "member \(id.hex) (\"\(members.first { $0.id == id }?.name ?? "")\") with \(origin)"
+            "member \(id.hex) (\"\(members.first { $0.id == id }?.name ?? "")\") began with \(origin)"
         }
         return "this member began with \(own.origin?.description ?? ""), but \(others.joined(separator: ", "))"
     }

@@ -52,11 +52,13 @@ struct KeepPlan {
                 "The fence will end. An earlier release did not store which history caused it, so run this command again if that history returns."
             ]
         }
+        let isRecovery: Bool = members.contains { $0.state.rewoundAt != 0 }
+        let fencing: [String] = isRecovery ? ["This side was restored or force-started, so its next write can fence the other side's members."] : []
         return [
             "The other side: \(addresses.joined(separator: ", "))",
             "These members will serve their own data, and the other side will not stop them again. Writes that only the other side has are not copied.",
             "Stop the other side and move its data away. If it keeps running, clients can get different data from the two sides.",
-        ]
+        ] + fencing
     }
 
     private var absentVoters: [String] {

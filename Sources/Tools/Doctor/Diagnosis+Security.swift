@@ -104,9 +104,8 @@ extension Diagnosis {
         let open = exposed.filter { $0.access == .open }
         guard !open.isEmpty else { return }
         guard !isInPrivateNetwork else {
-            return omit(
-                .access, for: nil,
-                "the members require no credentials in this container's network; who can reach that network can be checked only on the host")
+            let ports: String = open.allSatisfy(\.isPeer) ? "the peer ports require no certificate" : "the members require no credentials"
+            return omit(.access, for: nil, "\(ports) in this container's network; who can reach that network can be checked only on the host")
         }
         let clients = open.filter { !$0.isPeer }.map(\.url).joined(separator: ", ")
         let peers = open.filter(\.isPeer).map(\.url).joined(separator: ", ")

@@ -199,6 +199,13 @@ import Testing
         #expect(found(facts).isEmpty && Diagnosis(facts).omitted.map(\.checks) == [[.access]])
     }
 
+    @Test func anOpenPeerPortInAContainerIsNotReportedAsMissingAuthentication() {
+        var facts = cluster()
+        facts.isInContainer = true
+        facts.listeners = [.init(url: "http://m1:2380", member: 1, isPeer: true, isExposed: true, access: .open)]
+        #expect(Diagnosis(facts).omitted.map { $0.reason.hasPrefix("the peer ports require no certificate") } == [true])
+    }
+
     @Test func linesOfMetricsThatMakeNoSenseAreLeftOut() {
         let page = """
             etcd_server_id{server_id="ab"} 1\r

@@ -10,7 +10,7 @@ final class DigestCheck: Sendable {
 
     /// Throws if there is no digest.
     init(of input: borrowing SnapshotInput) throws(ToolError) {
-        try SnapshotInput.checkHasDigest(input.bytes)
+        try SnapshotInput.checkHasDigest(input.bytes, path: input.path)
         path = input.path
     }
 

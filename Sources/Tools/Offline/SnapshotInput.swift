@@ -37,7 +37,7 @@ package struct SnapshotInput: ~Copyable {
     /// Compares the digest of a snapshot with the bytes before it. `progress` receives the number of bytes read so far, and returns whether to go on.
     package static func checkDigest(of file: borrowing FileDescriptor, _ progress: (Int) -> Bool) throws(ToolError) {
         let bytes = try size(file)
-        try checkHasDigest(bytes)
+        try checkHasDigest(bytes, path: file.path)
         let end = bytes - SHA256.byteCount
         var digest = SHA256()
         var position = 0
@@ -60,14 +60,18 @@ package struct SnapshotInput: ~Copyable {
         }
         let found = digest.finalize()
         guard found == expected else {
-            throw ToolError("expected sha256 \(goList(expected)), got \(goList(found))")
+            throw ToolError("expected sha256 \(goList(expected)), got \(goList(found)): \(file.path) is damaged. \(copyAdvice)")
         }
     }
 
     /// A database is a whole number of pages, so 32 more bytes show that there is a digest.
-    static func checkHasDigest(_ bytes: Int) throws(ToolError) {
-        guard bytes % 512 == SHA256.byteCount else { throw ToolError("snapshot missing hash but --skip-hash-check=false") }
+    static func checkHasDigest(_ bytes: Int, path: String) throws(ToolError) {
+        guard bytes % 512 != SHA256.byteCount else { return }
+        let cause: String = "\(path) is incomplete, or `snapshot save` did not write it"
+        throw ToolError("snapshot missing hash but --skip-hash-check=false: \(cause). \(copyAdvice)")
     }
+
+    private static let copyAdvice: String = "Copy the file again, or use another snapshot"
 
     private static func goList(_ bytes: [UInt8]) -> String { "[" + bytes.map(String.init).joined(separator: " ") + "]" }
 }

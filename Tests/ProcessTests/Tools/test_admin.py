@@ -127,6 +127,25 @@ def test_what_is_refused_stops_nobody(admin, three, tmp_path):
     assert three.any().get(b"key") == b"saved"
 
 
+def test_a_damaged_snapshot_is_named(admin, three, tmp_path):
+    data = admin.save(three.any()).read_bytes()
+    for name, content in (("cut.db", data[:-1000]), ("changed.db", data[:-1] + bytes([data[-1] ^ 1]))):
+        (tmp_path / name).write_bytes(content)
+        for command in (["restore"], ["restore-member", "m2"]):
+            assert re.search(f"{name} is (incomplete|damaged)", admin(*command, tmp_path / name, code=1).stderr)
+
+
+def test_a_member_that_runs_on_another_folder_is_not_replaced(admin, three, tmp_path):
+    """As with an override file that mounts other volumes into the members, but not into etcd-admin."""
+    (tmp_path / "unused").mkdir()
+    (tmp_path / "members/m2").symlink_to(tmp_path / "unused")
+    ids = {one.ID for one in three.any().call("MemberList").members}
+    assert f"does not use {tmp_path}/members/m2" in admin("--wait=1s", "restore-member", "m2", code=1).stderr
+    assert {one.ID for one in three.any().call("MemberList").members} == ids
+    assert len(three.running()) == 3
+    assert admin("kept").stdout == ""
+
+
 def test_one_member_goes_on_from_a_snapshot_that_does_not_know_the_leader(admin, three):
     snapshot = admin.save(three.members[1])
     revision = json.loads(utl.utl("snapshot", "status", snapshot, "-w", "json").stdout)["revision"]

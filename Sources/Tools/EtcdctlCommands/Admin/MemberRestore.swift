@@ -1,6 +1,7 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
+import EtcdPlatform
 import EtcdWire
 import EtcdutlCommands
 import MemberFlags
@@ -44,7 +45,7 @@ struct MemberRestore {
         // A founder whose place another member has taken, such as a spare, would be one voter too many.
         let hasPlace = admin.founders.contains { $0.name == member.name } && list.members.count { !$0.isLearner } < admin.founders.count
         let isLearner = list.find(member)?.isLearner ?? !hasPlace
-        try offline { () throws(ToolError) in try replacement.stopMembers(timeout: admin.wait) }
+        try stop(list.find(member), replacement)
         RestoreInterruption.enter(.replacing)
         let id = try renew(asLearner: isLearner)
         let kept = try offline { () throws(ToolError) in
@@ -62,15 +63,37 @@ struct MemberRestore {
         let advice = "Nothing was changed. Start the other members; if their data is lost too, `restore` makes the whole cluster from a snapshot"
         let list = try admin.patiently("ask for the members", whenDown: advice) { client throws(ClientError) in try client.memberList() }
         let voters = list.members.filter { !$0.isLearner }
-        let others = voters.filter { $0.id != list.find(member)?.id }.compactMap { voter in
-            voter.clientURLs.map { Endpoint($0) }.first { (try? client.status(of: $0))?.message.header?.memberID == voter.id }
-        }
+        let others = voters.filter { $0.id != list.find(member)?.id }.compactMap { answeringEndpoint(of: $0, client) }
         guard others.count > voters.count / 2 else {
             throw ExitError(
                 ExitError.Status.error,
                 "without \(member.name), \(others.count) of \(voters.count) voting members answer, which is no majority. \(advice)")
         }
         return (list, others[0])
+    }
+
+    private func answeringEndpoint(of listed: Etcdserverpb.Member, _ client: EtcdClient) -> Endpoint? {
+        listed.clientURLs.map { Endpoint($0) }.first { (try? client.status(of: $0))?.message.header?.memberID == listed.id }
+    }
+
+    /// Stops the member. Fails if it runs on another folder, because it would be removed from the cluster and never get the restored data.
+    private func stop(_ listed: Etcdserverpb.Member?, _ replacement: DataReplacement) throws(ExitError) {
+        let limit: Instant = Clock.now + admin.wait
+        let usesFolder: Bool = try offline { () throws(ToolError) in try replacement.isRunning(member.name) }
+        try offline { () throws(ToolError) in try replacement.stopMembers(timeout: admin.wait) }
+        guard let listed, !usesFolder else { return }
+        // A running member whose files were deleted holds no lock in the folder, but it still follows the request to stop.
+        let client: EtcdClient = try admin.command.client()
+        client.channel.onAttemptFailed = nil
+        while let endpoint = answeringEndpoint(of: listed, client) {
+            guard Clock.now < limit else {
+                throw ExitError(
+                    ExitError.Status.error,
+                    "\(member.name) still answers at \(endpoint), but does not use \(admin.command.text("data-dirs"))/\(member.name). Nothing was "
+                        + "changed. Mount the member's data directory there. If it is mounted there, stop \(member.name), and try again")
+            }
+            Waker().park(until: Clock.now + .milliseconds(250))
+        }
     }
 
     /// Says where the member's data comes from.

@@ -1,7 +1,7 @@
 # An etcd cluster on one machine: three members, a fourth that waits until it is added, and a proxy as the one address for clients. Copy this
 # file to compose.yaml in any folder, or include it.
 #
-#   echo ETCD_AUTO_COMPACTION_RETENTION=1h >> .env
+#   printf '\nETCD_AUTO_COMPACTION_RETENTION=1h\n' >> .env
 #   docker compose up --detach --wait
 #   docker compose exec etcd0 etcdctl put hello world
 #

@@ -1,6 +1,6 @@
 # One etcd member, for development and for an application's tests. Copy this file to compose.yaml in any folder, or include it.
 #
-#   echo ETCD_AUTO_COMPACTION_RETENTION=1h >> .env
+#   printf '\nETCD_AUTO_COMPACTION_RETENTION=1h\n' >> .env
 #   docker compose up --detach --wait
 #   docker compose exec etcd etcdctl put hello world
 #

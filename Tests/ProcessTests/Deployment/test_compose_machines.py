@@ -87,6 +87,11 @@ def spread_backup(machines):
         shutil.copy(machines["m1"].folder / "backup.db", machines[name].folder)
 
 
+def save_as_on_windows(file, added_line):
+    """With a byte order mark, CRLF and no line end after the last line."""
+    file.write_text("\r\n".join([*file.read_text().splitlines(), added_line]), encoding="utf-8-sig")
+
+
 def read(machine, key):
     return until(lambda: machine.do(f"docker compose exec etcd etcdctl get {key} --print-value-only 2>/dev/null"), machine.logs, pause=1).strip()
 
@@ -97,6 +102,8 @@ def test_a_cluster_moves_from_one_machine_to_three_and_survives_the_loss_of_one(
     first.do("cd ../etcd-swift && docker compose up --detach --wait && etcdctl put moved yes")
     follow(machines, "name-the-members", "move-a-cluster-from-one-machine")
     spread_backup(machines)
+    for machine in machines.values():
+        save_as_on_windows(machine.folder / ".env", "NOTE=not (valid) in a shell")
     follow(machines, "restore-a-snapshot")
     assert [read(machine, "moved") for machine in machines.values()] == ["yes"] * 3
     follow(machines, "replace-or-add-a-machine")
@@ -112,8 +119,7 @@ def test_a_new_cluster_starts_with_tls_and_a_password(machines, tmp_path):
     follow(machines, "name-the-members")
     for machine in machines.values():
         shutil.copytree(tmp_path / "certificates", machine.folder / "certificates", ignore=shutil.ignore_patterns("ca-key.pem"))
-        with open(machine.folder / ".env", "a") as file:
-            file.write("ETCD_ROOT_PASSWORD='pa$s word'\n")
+        save_as_on_windows(machine.folder / ".env", "ETCD_ROOT_PASSWORD=k9(x>backup.db word")
     follow(machines, "add-tls", "start-the-members")
     assert read(machines["m3"], "hello") == "world"
     machines["m1"].refused("etcdctl --endpoints https://10.0.0.2:2379 --cacert certificates/ca.pem --command-timeout 1s get hello")
@@ -185,6 +191,8 @@ def test_a_cluster_with_a_password_and_a_replaced_machine_is_backed_up_and_resto
     follow(machines, "restore-a-snapshot", edit=with_m4)
     assert_all_have("world")
     follow(machines, "undo-a-restore")
+    assert_all_have("later")
+    follow(machines, "restore-a-snapshot", "undo-a-restore", edit=lambda text: with_m4(text).replace("restore-1", "restore-again"))
     assert_all_have("later")
     follow(machines, "restore-one-member", edit=with_m4)
     assert_all_have("later")

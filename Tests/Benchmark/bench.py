@@ -195,7 +195,7 @@ def main() -> int:
         return 3
     wanted = {row.source for row in rows}
     cases = {name: case for name, case in CASES.items() if name in wanted}
-    programs = {f"{program.parent.name}/{program.name}": program.absolute() for program in given.programs}
+    programs = {str(program): program.absolute() for program in given.programs}
     programs = programs or {"ours": paths.OURS, "official": paths.REFERENCE}
 
     rounds, machine = {label: [] for label in programs}, []

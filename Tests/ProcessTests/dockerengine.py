@@ -46,6 +46,8 @@ def client_environment(directory: pathlib.Path) -> dict[str, str]:
     folders = [*extra, str(users / "cli-plugins")]
     (config / "config.json").write_text(json.dumps({"cliPluginsExtraDirs": folders}))
     environment = {k: v for k, v in os.environ.items() if not k.startswith(("ETCD", "DOCKER", "COMPOSE"))}
+    # With Go's default, Compose spends two fifths of its CPU time on garbage collection.
+    environment["GOGC"] = "400"
     # Debian's engine has only the classic builder.
     return environment | {"DOCKER_HOST": f"unix://{directory}/socket", "DOCKER_CONFIG": str(config), "DOCKER_BUILDKIT": "0"}
 

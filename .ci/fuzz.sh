@@ -9,8 +9,29 @@ set -eu
 cd "$(dirname "$0")/.."
 scratch=.build/fuzz
 fuzz=$scratch/debug/fuzz
-# SwiftPM passes several --sanitize flags on in a random order, which would recompile everything. The second one therefore goes to the compilers.
-LIBFUZZER=1 BUILD_NAME=fuzz .ci/debug-build.sh --scratch-path "$scratch" --sanitize=fuzzer -Xswiftc -sanitize=address -Xcc -fsanitize=address \
+fail() { echo "fuzz: $*" >&2; exit 1; }
+
+# check_time NAME VALUE: libFuzzer reads "2m" as 2 seconds, and has no time limit with 0.
+check_time() {
+    case $2 in
+    0* | *[!0-9]* | ???????*) fail "$1 is \"$2\": give a whole number from 1 to 999999, without a unit or a leading zero" ;;
+    esac
+}
+check_time MINUTES "${MINUTES:-}"
+check_time FUZZ_SECONDS "${FUZZ_SECONDS:-}"
+seconds=${FUZZ_SECONDS:-$((${MINUTES:-10} * 60))}
+
+all=$(tr -d '\n,' <Tests/FuzzTests/FuzzTarget.swift | sed 's/.*static let all = \[\([^]]*\)\].*/\1/' | xargs)
+targets=$(printf %s "${TARGET:-$all}" | tr -s ' \t\n' '\n' | grep .) || fail "TARGET is blank: choose from $all, or leave it out"
+for target in $targets; do
+    case " $all " in
+    *" $target "*) ;;
+    *) fail "TARGET has \"$target\", which is no fuzz target: choose from $all" ;;
+    esac
+done
+
+# SwiftPM passes several --sanitize flags on in a random order, and the Swift compiler uses only the last -sanitize. So one flag names both.
+LIBFUZZER=1 BUILD_NAME=fuzz .ci/debug-build.sh --scratch-path "$scratch" --sanitize=fuzzer -Xswiftc -sanitize=fuzzer,address -Xcc -fsanitize=address \
     --disable-index-store -Xswiftc -gline-tables-only --product fuzz
 [ "${1:-}" != build ] || exit 0
 
@@ -22,14 +43,14 @@ export TMPDIR=$PWD/$scratch/tmp
 if [ $# -gt 0 ]; then exec "$fuzz" "$@"; fi
 
 if ! PLANTED_OVERRUN=1 "$fuzz" -runs=0 2>&1 | grep -q "AddressSanitizer: heap-buffer-overflow"; then
-    echo "fuzz: AddressSanitizer has not reported the planted overrun, so it would miss real bugs. Check the flags of this build." >&2
-    exit 1
+    fail "AddressSanitizer has not reported the planted overrun, so it would miss real bugs. Check the flags of this build."
+fi
+if ! nm "$scratch"/debug/EtcdBase.build/*.o | grep -q __sanitizer_cov_8bit_counters_init; then
+    fail "the Swift code has no coverage counters, so libFuzzer would search blindly. Check the flags of this build."
 fi
 
-seconds=${FUZZ_SECONDS:-$((${MINUTES:-10} * 60))}
 failed=
-all=$(tr -d '\n,' <Tests/FuzzTests/FuzzTarget.swift | sed 's/.*static let all = \[\([^]]*\)\].*/\1/')
-for target in ${TARGET:-$all}; do
+for target in $targets; do
     corpus=$scratch/corpus/$target
     known=Tests/FuzzTests/Corpus/$target
     log=.build/log/fuzz-$target.log

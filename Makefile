@@ -84,6 +84,7 @@ TESTED_MODULE := $(if $(filter command line,$(origin MODULE)),$(MODULE))
 test: ## run the checks and the tests of the debug build
 ifeq ($(TESTED_MODULE),)
 	@echo "make test takes about 17 minutes on two cores, and 7 once it has built."
+	@rm -f .build/log/test.json .build/log/test.summary
 	@Sources/Scripts/setup.sh packages tools
 	@python3 .ci/run-tests.py
 else
@@ -97,6 +98,7 @@ test-quick: test
 # Installs Docker, systemd and Chromium. A skipped test fails, unless Tests/allowed-skips.tsv lists its reason.
 test-system: ## run the tests of the optimized build (needs root)
 	@echo "make test-system takes about an hour on two cores."
+	@rm -f .build/log/test-system.json .build/log/test-system.summary
 	@Sources/Scripts/setup.sh packages programs docker
 	@python3 .ci/run-tests.py system
 
@@ -129,7 +131,7 @@ test-library: release ## test the Swift library from another package
 	@Sources/Scripts/setup.sh tests
 	OTHER_PACKAGES=1 $(PYTEST) Tests/LibraryTests
 
-# Runs the process and library tests of that release, unchanged.
+# Runs the process and library tests of that release, unchanged. A skipped test fails, unless a table lists its reason.
 # RELEASED=commit: the release. The default is the row `last` of Tests/releases.tsv.
 # ONLY="confd or proxy": the tests that pytest's -k selects.
 test-released: release ## run an earlier release's tests on today's programs
@@ -165,7 +167,7 @@ test-upstream: $(if $(ETCD_PROGRAMS),,release) ## run the Go tests of etcd and K
 # Checks the chart against the schemas of Kubernetes, and runs it on three real kubelets with Helm 3 and 4.
 # DRAWS=n: the number of random sequences of steps.
 # BATCH=n: the number of sequences that run at a time and share their node faults.
-# LAST_PROGRAMS=folder: the programs of the last release, for the test of the upgrade.
+# LAST_PROGRAMS=folder: the programs of the last release, for the test of the upgrade. By default, only the chart is upgraded.
 # JOBS=n: the number of tests that run at a time.
 test-helm: release ## check the Helm chart and run it (needs root)
 	@Sources/Scripts/setup.sh tests kubernetes-node

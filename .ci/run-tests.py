@@ -14,6 +14,7 @@ import subprocess
 import sys
 import threading
 import time
+import traceback
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 sys.path += [str(ROOT / ".ci"), str(ROOT / "Tests/Support")]
@@ -311,6 +312,12 @@ def run_stage(lanes: list[list[Step]], results: Results) -> None:
     def work(number: int) -> None:
         try:
             run_lane(lanes[number], lambda text: printer.line(number, text), results)
+        except Exception:
+            # A thread's exception would not change the exit status.
+            printer.line(number, traceback.format_exc())
+            for step in lanes[number]:
+                if not step.ended.is_set():
+                    results.add(step, 1, (0, 0, 0), "")
         finally:
             for step in lanes[number]:
                 step.ended.set()
@@ -369,8 +376,11 @@ def rerun_failed() -> int:
     if not records:
         sys.exit(f"{LOGS} has no record of an earlier run: run `make test` or `make test-system` first")
     status = 0
-    for name, record in records.items():
-        if not record.remaining:
+    for name in SUITES:
+        record = records.get(name)
+        if not record:
+            print(f"make {name}: it has not run, or its setup has failed", flush=True)
+        elif not record.remaining:
             print(f"make {name}: nothing failed in the last run", flush=True)
         elif subprocess.run([sys.executable, __file__, "rerun", name], env={**os.environ, "SEED": record.seed}).returncode != 0:
             status = 1

@@ -60,6 +60,13 @@ def test_a_step_waits_for_the_build_in_another_lane(runner, capfd, status):
     assert ("line of suite" in capfd.readouterr().out) == (status == 0)
 
 
+def test_a_step_that_cannot_be_started_fails_the_run(runner, capfd, tmp_path):
+    lanes = [[step(runner, "suite", 1, passed=1)], [runner.Step("missing", [str(tmp_path / "python")])]]
+    assert runner.main([lanes]) == 1
+    told = capfd.readouterr().out
+    assert "FileNotFoundError" in told and "failed: missing" in told
+
+
 def test_a_suite_without_tests_is_a_failure(runner, capfd):
     assert runner.main([[[step(runner, "empty", 1)]]]) == 1
     assert capfd.readouterr().out.splitlines()[-1] == "0 passed, 1 failed, 0 skipped"
@@ -136,3 +143,16 @@ def test_ci_runs_the_system_tests_after_a_failure_and_still_fails(tmp_path):
     (tmp_path / "make").chmod(0o755)
     done = subprocess.run(["bash", paths.ROOT / ".ci/run"], env={"PATH": f"{tmp_path}:{os.defpath}"}, capture_output=True, text=True)
     assert done.returncode != 0 and "ran test-system" in done.stdout
+
+
+@pytest.mark.parametrize("name", ["test", "test-system"])
+def test_a_failed_setup_leaves_no_result_of_an_earlier_run(tmp_path, name):
+    shutil.copy(paths.ROOT / "Makefile", tmp_path)
+    for folder in ("Sources/Scripts", ".build/log"):
+        (tmp_path / folder).mkdir(parents=True)
+    (tmp_path / "Sources/Scripts/setup.sh").write_text("#!/bin/sh\nexit 1\n")
+    (tmp_path / "Sources/Scripts/setup.sh").chmod(0o755)
+    for suffix in ("json", "summary"):
+        (tmp_path / f".build/log/{name}.{suffix}").touch()
+    assert subprocess.run(["make", name], cwd=tmp_path, env={"PATH": os.defpath}, capture_output=True).returncode != 0
+    assert list((tmp_path / ".build/log").iterdir()) == []

@@ -35,11 +35,11 @@ expect_report() {
     echo "$name: found the planted $expected in $*"
 }
 
-# run_tests ARGUMENTS...: runs pytest, and fails if a test fails or the sanitizer reports anything.
+# run_tests ARGUMENTS...: runs pytest, and fails if a test fails, skips for an unlisted reason, or the sanitizer reports anything.
 run_tests() {
     clear_reports
     status=0
-    ROUNDS=${ROUNDS:-10} .build/venv/bin/python -m pytest -c Tests/pytest.ini --rootdir Tests -rfEs "$@" || status=$?
+    ROUNDS=${ROUNDS:-10} .build/venv/bin/python -m pytest -c Tests/pytest.ini --rootdir Tests -rfEs -p ci_plugin --strict-skips "$@" || status=$?
     if [ -n "$(ls "$reports")" ]; then
         grep -rh SUMMARY "$reports" | swift demangle --simplified | sort | uniq -c >&2
         echo "$name: the sanitizer has written its reports to $scratch/reports" >&2

@@ -8,9 +8,14 @@ import pathlib
 import shutil
 import subprocess
 import sys
+from xml.etree import ElementTree
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
+sys.path.append(str(ROOT / "Tests/Support"))
+
+from allowed_skips import complaint_about_skip  # noqa: E402
+
 BUILD = ROOT / ".build"
 RUNS = [["Tests/LibraryTests"], ["Tests/ProcessTests", "-n", "5", "-m", "not timed"], ["Tests/ProcessTests", "-m", "timed"]]
 NONE_SELECTED = 5
@@ -32,12 +37,30 @@ def clone(name: str) -> pathlib.Path:
     return tree
 
 
+def unlisted_skips(report: pathlib.Path) -> list[str]:
+    """Reads pytest's JUnit report. The skips that exceptions.tsv asks for end with the reason in its last column."""
+    exceptions = tuple(line.split("\t")[-1] for line in (HERE / "exceptions.tsv").read_text(encoding="utf-8").splitlines()[1:] if line)
+    skips = [skip for skip in ElementTree.parse(report).iter("skipped") if skip.get("type") != "pytest.xfail"]
+    reasons = {(skip.text or "").strip() for skip in skips}
+    return [complaint for reason in sorted(reasons) if not reason.endswith(exceptions) and (complaint := complaint_about_skip(reason))]
+
+
 def main(name: str, *options: str) -> int:
     tree = clone(name)
     pytest = [sys.executable, "-m", "pytest", "-c", "Tests/pytest.ini", "--rootdir", "Tests", "-p", "released_plugin", "-rfEs", *options]
     environment = os.environ | {"PYTHONPATH": str(HERE), "SEED": os.environ.get("SEED") or "1"}
-    statuses = {subprocess.run([*pytest, *run], cwd=tree, env=environment).returncode for run in RUNS}
-    return 0 if statuses - {NONE_SELECTED} == {0} else 1
+    statuses = set()
+    complaints = []
+    for number, run in enumerate(RUNS):
+        report = tree / f".build/report-{number}.xml"
+        status = subprocess.run([*pytest, f"--junitxml={report}", *run], cwd=tree, env=environment).returncode
+        statuses.add(status)
+        if status == 0:
+            complaints += unlisted_skips(report)
+    for complaint in complaints:
+        print(complaint, file=sys.stderr)
+    has_passed = statuses - {NONE_SELECTED} == {0}
+    return 0 if has_passed and not complaints else 1
 
 
 if __name__ == "__main__":

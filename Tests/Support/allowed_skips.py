@@ -1,4 +1,4 @@
-"""The tests that `make test-system` may skip, from Tests/allowed-skips.tsv."""
+"""The tests that CI may skip, from Tests/allowed-skips.tsv."""
 
 import pathlib
 

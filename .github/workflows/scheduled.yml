@@ -66,7 +66,8 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
-      - run: make test-helm
+      - run: Sources/Scripts/setup.sh packages && .ci/earlier.sh last
+      - run: make test-helm LAST_PROGRAMS=.build/last
       - if: failure()
         uses: actions/upload-artifact@v4
         with:

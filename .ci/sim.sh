@@ -8,6 +8,10 @@
 set -eu
 cd "$(dirname "$0")/.."
 scratch=.build/sim
+case ${1:-forever} in
+forever | test | build | run) ;;
+*) echo "sim: the argument is \"$1\": write test, build or run, or leave it out" >&2; exit 2 ;;
+esac
 Sources/Scripts/build.sh simulator -c release --scratch-path "$scratch" -Xswiftc -DPLANTED_BUGS -Xswiftc -enforce-exclusivity=unchecked \
     -Xswiftc -assert-config -Xswiftc Debug --product etcd-sim
 sim=$scratch/release/etcd-sim

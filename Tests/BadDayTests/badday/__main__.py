@@ -33,7 +33,10 @@ def arguments() -> argparse.Namespace:
     parser.add_argument("--keep-going", action="store_true", help="go on after a seed has failed")
     parser.add_argument("--jobs", type=int, default=1, help="days that run side by side")
     parser.add_argument("--patience", type=float, default=PATIENCE, help="seconds for which a rule waits; less may raise false alarms")
-    return parser.parse_args()
+    options = parser.parse_args()
+    if options.jobs < 1:
+        parser.error(f"--jobs is {options.jobs}: give 1 or more")
+    return options
 
 
 def main() -> int:

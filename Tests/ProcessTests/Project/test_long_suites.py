@@ -23,7 +23,8 @@ def test_an_earlier_release_may_skip_only_for_a_listed_reason(tmp_path):
     spec.loader.exec_module(released)
     exception = ": ".join((released.HERE / "exceptions.tsv").read_text().splitlines()[1].split("\t")[2:])
     reasons = [exception, "only `make test-long` runs it", "no Docker engine here"]
-    (tmp_path / "test_sample.py").write_text(f"import pytest\n@pytest.mark.parametrize('reason', {reasons!r})\ndef test_a(reason): pytest.skip(reason)\n")
+    sample = f"import pytest\n@pytest.mark.parametrize('reason', {reasons!r})\ndef test_a(reason): pytest.skip(reason)\n"
+    (tmp_path / "test_sample.py").write_text(sample)
     subprocess.run([sys.executable, "-m", "pytest", "--junitxml=report.xml", "test_sample.py"], cwd=tmp_path, check=True, capture_output=True)
     [complaint] = released.unlisted_skips(tmp_path / "report.xml")
     assert "no Docker engine here" in complaint

@@ -12,7 +12,7 @@ $(shell [ -x Sources/Scripts/setup.sh ] || chmod +x .ci/run .ci/*.sh docker/*.sh
 
 PYTHON := .build/venv/bin/python
 # The verbs need only python3. They read variables of the command line, such as FILE, from the environment.
-CLUSTER := command -v python3 >/dev/null || Sources/Scripts/setup.sh packages; python3 Sources/Scripts/cluster
+CLUSTER := Sources/Scripts/setup.sh python-3.10 && python3 Sources/Scripts/cluster
 PYTEST := $(PYTHON) -m pytest -c Tests/pytest.ini --rootdir Tests
 # The processor of a release.
 ARCH ?= $(shell dpkg --print-architecture)
@@ -85,10 +85,10 @@ test: ## run the checks and the tests of the debug build
 ifeq ($(TESTED_MODULE),)
 	@echo "make test takes about 17 minutes on two cores, and 7 once it has built."
 	@rm -f .build/log/test.json .build/log/test.summary
-	@Sources/Scripts/setup.sh packages tools
+	@Sources/Scripts/setup.sh python-3.11 packages tools
 	@python3 .ci/run-tests.py
 else
-	@Sources/Scripts/setup.sh packages
+	@Sources/Scripts/setup.sh python-3.10 packages
 	@target=$$(python3 .ci/unit_test_target.py "$$MODULE") && python3 .ci/run-tests.py unit "$$target"
 endif
 
@@ -99,7 +99,7 @@ test-quick: test
 test-system: ## run the tests of the optimized build (needs root)
 	@echo "make test-system takes about an hour on two cores."
 	@rm -f .build/log/test-system.json .build/log/test-system.summary
-	@Sources/Scripts/setup.sh packages programs docker
+	@Sources/Scripts/setup.sh python-3.11 packages programs docker
 	@python3 .ci/run-tests.py system
 
 # Repeats the builds, and the tests that have not passed in the last `make test` and `make test-system`, with the same seed.
@@ -249,7 +249,7 @@ release: ## build all programs, optimized and static, in .build/dist
 
 # Builds etcd-swift:latest and etcd-swift:compat from local executables. No registry is needed.
 image: ## build the container images
-	@Sources/Scripts/setup.sh packages docker
+	@Sources/Scripts/setup.sh python-3.10 packages docker
 	@Sources/Scripts/release.sh etcd-suite
 	@$(CLUSTER) image
 
@@ -258,6 +258,7 @@ image: ## build the container images
 # PREFIX=/usr/local: where the files will be used.
 # DESTDIR=folder: installs below that folder.
 install: ## build and install the programs
+	@Sources/Scripts/setup.sh python-3.10
 	@if command -v swift >/dev/null; then Sources/Scripts/setup.sh packages && Sources/Scripts/release.sh etcd-suite; fi
 	@python3 Sources/Scripts/dist/install.py
 
@@ -266,7 +267,7 @@ install: ## build and install the programs
 # MAINTAINER="Name <address>": the contact in the .deb.
 # SIGNING_KEY=fingerprint: signs the checksums.
 dist: ## build the files of a release in .build/packages
-	@Sources/Scripts/setup.sh packages "for-$(ARCH)"
+	@Sources/Scripts/setup.sh python-3.11 packages "for-$(ARCH)"
 	@RELEASE_FOR="$(ARCH)" Sources/Scripts/release.sh etcd-suite
 	@rm -rf .build/packages
 	@RELEASE_FOR="$(ARCH)" python3 Sources/Scripts/dist/build.py .build/packages

@@ -1,7 +1,8 @@
 #!/bin/sh
 # Installs what the make targets need with apt, and prints what it installs. Without apt, or the right to use it, it names what is missing.
 # Every step looks first and does nothing when its result is there, so that a second run takes no time.
-#   setup.sh packages     Debian packages that a build needs: the C libraries, python3
+#   setup.sh packages     Debian packages that a build needs: the C libraries, pkg-config, python3
+#   setup.sh python-3.N   python3, and a check that it has at least this version
 #   setup.sh tools        Debian packages that `make test` adds: protoc, openssl, shellcheck
 #   setup.sh venv         .build/venv with Tests/requirements.txt: grpcio, pytest, the linter, the type checker and the official etcd 3.5.1
 #   setup.sh reference    .build/reference with etcd 3.5.16 of Debian trixie; without a Debian mirror, with that 3.5.1
@@ -120,7 +121,15 @@ python_packages() {
     cp "$root/Tests/$1" "$build/venv/"
 }
 
+# Fails unless python3 is version 3.$1 or later.
+python_at_least() {
+    command -v python3 >/dev/null || install_missing python3
+    python3 -c "import sys; sys.exit(sys.version_info < (3, $1))" && return
+    fail "$(command -v python3) is $(python3 -V 2>&1), but this command needs Python 3.$1 or later. Put a newer python3 first in PATH."
+}
+
 venv() {
+    python_at_least 11
     install_missing python3-venv
     python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))' || fail "python3 is $(python3 -V): the tests need 3.11 or later; put one first in PATH"
     [ -x "$build/venv/bin/pip" ] || python3 -m venv "$build/venv"
@@ -376,7 +385,8 @@ for step in "$@"; do
     packages | tools | programs | tests | docker | venv | reference | debian_reference | debian) $step ;;
     # The package zookeeper starts no server: that is zookeeperd.
     eslint | lintian | slirp4netns | zookeeper | golang-etcd-server-dev) install_missing "$step" ;;
-    kubernetes-node) install_missing containerd runc containernetworking-plugins busybox-static ;;
+    python-3.[0-9][0-9]) python_at_least "${step#python-3.}" ;;
+    kubernetes-node) install_missing containerd runc containernetworking-plugins busybox-static procps ;;
     kubernetes-api) kubernetes_api ;;
     upstream-suites) upstream_suites ;;
     for-amd64) release_for amd64 x86_64 ;;

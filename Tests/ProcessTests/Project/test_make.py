@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import shutil
 import subprocess
 import sys
 
@@ -80,3 +81,14 @@ def test_the_benchmarks_fail_if_one_fails_or_none_has_a_selected_row(tmp_path, s
 def test_a_module_in_the_environment_does_not_replace_the_whole_suite():
     done = run("env", "MODULE=Raft", "make", "--dry-run", "test")
     assert done.returncode == 0 and "python3 .ci/run-tests.py\n" in done.stdout and "unit_test_target" not in done.stdout
+
+
+@pytest.mark.parametrize(("target", "needed"), [("up", 10), ("image", 10), ("install", 10), ("dist", 11), ("test", 11), ("test-system", 11)])
+def test_an_old_python_is_refused_before_the_build(tmp_path, target, needed):
+    shutil.copy(paths.ROOT / "Makefile", tmp_path)
+    (tmp_path / "Sources/Scripts").mkdir(parents=True)
+    shutil.copy(paths.ROOT / "Sources/Scripts/setup.sh", tmp_path / "Sources/Scripts")
+    (tmp_path / "sitecustomize.py").write_text(f"import sys\nsys.version_info = (3, {needed - 1}, 18)\n")
+    done = run("make", "-C", tmp_path, target, PYTHONPATH=str(tmp_path))
+    assert done.returncode != 0 and f"needs Python 3.{needed} or later" in done.stderr
+    assert "release.sh" not in done.stderr

@@ -22,6 +22,16 @@ order="-Xswiftc -Xfrontend -Xswiftc -function-sections -Xswiftc -use-ld=lld -Xli
 fold="-Xlinker --icf=all"
 # From Debian 13 on, the static OpenSSL needs these, also in a program that compresses nothing.
 libraries="-Xlinker -lzstd -Xlinker -lz"
+# From Debian 13 on, RE2 needs Abseil, and each version of Abseil has other libraries. A shared RE2 would bring them itself.
+if [ -n "$target" ]; then
+    PKG_CONFIG_LIBDIR=$(echo "$root/.build/trixie/$target"/usr/lib/*/pkgconfig)
+    export PKG_CONFIG_LIBDIR PKG_CONFIG_PATH=
+fi
+if ! re2_libraries=$(pkg-config --static --libs-only-l re2); then
+    echo "release: pkg-config cannot list the libraries that RE2 needs: run Sources/Scripts/setup.sh packages${target:+ for-$target}" >&2
+    exit 1
+fi
+for library in $re2_libraries; do libraries="$libraries -Xlinker $library"; done
 shipped=$(sed -n '/^let executables/,/^]/s/^ *(\{0,1\}"\([a-z-]*\)",.*/\1/p' Package.swift | grep -v '^wire-generator$')
 # The suite comes first: it has nearly all modules, so no processor waits for the last module of a smaller program.
 shipped="etcd-suite $(echo "$shipped" | grep -vx etcd-suite) crash-probe"

@@ -23,7 +23,7 @@ root=$(cd "$(dirname "$0")/../.." && pwd)
 build=$root/.build
 
 build_packages="libnghttp2-dev libssl-dev liblmdb-dev libc-ares-dev libyaml-dev zlib1g-dev libcrypt-dev libre2-dev libzstd-dev
-    python3 make git binutils"
+    pkgconf python3 make git binutils"
 # google/protobuf/descriptor.proto, which our .proto files import, is in libprotobuf-dev. `openssl` makes certificates.
 tool_packages="protobuf-compiler libprotobuf-dev python3-venv openssl shellcheck"
 # A release has those of trixie, whose OpenSSL needs trixie's C library. Tests need the shared libraries, and the compat image the shells.
@@ -58,6 +58,11 @@ has_header() { echo "#include <$1>" | clang -E -x c++ - >/dev/null 2>&1; }
 
 # Whether this machine has what the Debian package $1 brings. Without dpkg it looks for a file of it.
 has() {
+    # Several packages have this program, and they conflict.
+    if [ "$1" = pkgconf ]; then
+        command -v pkg-config >/dev/null
+        return
+    fi
     if command -v dpkg-query >/dev/null; then
         dpkg-query -W -f '${db:Status-Abbrev}\n' "$1" 2>/dev/null | grep -q '^[ih]i'
         return
@@ -251,6 +256,7 @@ emulator() {
 
 # $1 is the processor as Debian names it, $2 as the compilers do.
 release_for() {
+    install_missing pkgconf
     release_libraries "$1"
     [ "$1" != "$(dpkg --print-architecture)" ] || return 0
     install_missing "binutils-$(echo "$2" | tr _ -)-linux-gnu" util-linux mount

@@ -7,19 +7,6 @@
 
 #include <vector>
 
-// RE2 needs Abseil since 2023: that of Debian 13 does, and that of Debian 12 does not. Only these headers tell which one a build has, so the object
-// file names the archives for a static link. lld reads such names. A shared RE2 brings its libraries itself.
-#ifdef ABSL_LTS_RELEASE_VERSION
-#define ABSEIL_PRAGMA(text) _Pragma(#text)
-#define ABSEIL(name) ABSEIL_PRAGMA(comment(lib, "absl_" #name))
-ABSEIL(base) ABSEIL(city) ABSEIL(debugging_internal) ABSEIL(decode_rust_punycode) ABSEIL(demangle_internal) ABSEIL(demangle_rust)
-ABSEIL(examine_stack) ABSEIL(graphcycles_internal) ABSEIL(hash) ABSEIL(int128) ABSEIL(kernel_timeout_internal) ABSEIL(log_globals)
-ABSEIL(log_internal_format) ABSEIL(log_internal_globals) ABSEIL(log_internal_log_sink_set) ABSEIL(log_internal_message) ABSEIL(log_internal_proto)
-ABSEIL(log_sink) ABSEIL(low_level_hash) ABSEIL(malloc_internal) ABSEIL(raw_hash_set) ABSEIL(raw_logging_internal) ABSEIL(spinlock_wait)
-ABSEIL(stacktrace) ABSEIL(str_format_internal) ABSEIL(strerror) ABSEIL(string_view) ABSEIL(strings) ABSEIL(symbolize) ABSEIL(synchronization)
-ABSEIL(throw_delegate) ABSEIL(time) ABSEIL(time_zone) ABSEIL(utf8_for_code_point)
-#endif
-
 struct cre2 : RE2 {
     using RE2::RE2;
 };

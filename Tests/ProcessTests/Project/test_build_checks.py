@@ -37,7 +37,7 @@ def test_new_scripts_are_linted(tmp_path, name, good, bad, rule):
 
 
 def test_without_apt_the_setup_names_what_is_missing(tmp_path):
-    for program in ("dirname", "clang", "python3", "make", "strip"):
+    for program in ("dirname", "clang", "pkg-config", "python3", "make", "strip"):
         (tmp_path / program).symlink_to(shutil.which(program))
     (tmp_path / "lmdb.h").write_text("#error it is not installed\n")
     environment = os.environ | {"PATH": str(tmp_path)}
@@ -45,3 +45,14 @@ def test_without_apt_the_setup_names_what_is_missing(tmp_path):
     assert done.returncode == 1 and done.stdout.endswith("try again: liblmdb-dev git\n"), done.stdout
     (tmp_path / "git").symlink_to(shutil.which("git"))
     assert run("Sources/Scripts/setup.sh", "packages", env=environment).returncode == 0
+
+
+def test_a_static_build_links_the_libraries_that_the_system_lists_for_re2(tmp_path):
+    for name in ("Package.swift", "Sources/Scripts/release.sh"):
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(paths.ROOT / name, tmp_path / name)
+    (tmp_path / "Sources/Scripts/build.sh").write_text('echo "$@"\nexit 1\n')
+    for name, rest in {"re2": "Requires: absl_new\nLibs: -pthread -lre2", "absl_new": "Libs: -labsl_new"}.items():
+        (tmp_path / f"{name}.pc").write_text(f"Name: {name}\nDescription: a library\nVersion: 1\n{rest}\n")
+    done = run(tmp_path / "Sources/Scripts/release.sh", "etcd-confd", env=os.environ | {"PKG_CONFIG_PATH": str(tmp_path)})
+    assert "-Xlinker -lre2 -Xlinker -labsl_new " in done.stdout

@@ -23,6 +23,11 @@ def maintainer() -> str:
     return named
 
 
+def file_name(release: Release) -> str:
+    """Unlike the package's version, it has no ~. GitHub would rename such a file, and SHA256SUMS would not list the new name."""
+    return f"{NAME}_{release.version}_{release.architecture}.deb"
+
+
 def build(release: Release, legal: pathlib.Path, work: pathlib.Path, target: pathlib.Path) -> None:
     """`legal` is the folder with the notices and the SPDX list."""
     # For dpkg, 1.0.0~rc.1 is older than 1.0.0.
@@ -31,7 +36,7 @@ def build(release: Release, legal: pathlib.Path, work: pathlib.Path, target: pat
     _add_control(release, version, work)
     for path in [work, *work.rglob("*")]:
         os.utime(path, (release.epoch, release.epoch), follow_symlinks=False)
-    package = target / f"{NAME}_{version}_{release.architecture}.deb"
+    package = target / file_name(release)
     output("env", f"SOURCE_DATE_EPOCH={release.epoch}", "dpkg-deb", "--root-owner-group", "-Zgzip", "-z6", "--build", work, package)
 
 

@@ -47,6 +47,11 @@ def test_without_apt_the_setup_names_what_is_missing(tmp_path):
     assert run("Sources/Scripts/setup.sh", "packages", env=environment).returncode == 0
 
 
+def test_the_package_of_a_release_candidate_has_a_name_that_github_keeps():
+    code = "import checkout, deb; print(deb.file_name(checkout.Release('1.2.3-rc.1', '3.6.0', 'amd64', 'commit', 0)))"
+    assert run("env", "PYTHONPATH=Sources/Scripts/dist", "python3", "-Bc", code).stdout == "etcd-swift_1.2.3-rc.1_amd64.deb\n"
+
+
 def test_a_static_build_links_the_libraries_that_the_system_lists_for_re2(tmp_path):
     for name in ("Package.swift", "Sources/Scripts/release.sh"):
         (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)

@@ -16,6 +16,7 @@ jobs:
     container:
       image: swift:6.3-bookworm
       # The tests make namespaces and mounts. Their Docker engines keep their data in /tmp, which therefore must not be an overlay.
+      # The runner has cgroup v2, so the tests move this container's processes to a group of their own (Tests/Support/enable-cgroups.sh).
       options: --privileged --init --volume /tmp
     steps:
       - uses: actions/checkout@v4

@@ -60,6 +60,9 @@ class Engine:
         for program in ("dockerd", "docker", "unshare", "nsenter"):
             if not shutil.which(program):
                 raise Unavailable(f"there is no {program} program (`Sources/Scripts/setup.sh docker` installs the engine, or says why not)")
+        cgroups = subprocess.run(["sh", ROOT / "Tests/Support/enable-cgroups.sh"], capture_output=True, text=True)
+        if cgroups.returncode != 0:
+            raise Unavailable(cgroups.stderr.strip())
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="etcd-docker-"))
         self.log = self.directory / "log"
         self.process: subprocess.Popen | None = None
@@ -107,12 +110,12 @@ class Engine:
             time.sleep(0.1)
 
     def _check(self) -> None:
-        """Checks that containers start, resolve each other's names, and can be reached from outside, which some sandboxes
-        prevent."""
+        """Checks that containers start with a memory limit, resolve each other's names, and can be reached from outside, which some
+        sandboxes prevent."""
         commands = [
             ["build", "--quiet", "--file", "docker/Dockerfile.local", "--tag", "probe", self.tree()],
             ["network", "create", "probe"],
-            ["run", "--detach", "--name", "probe", "--network", "probe", "--publish", "127.0.0.1:2379:2379", "probe",
+            ["run", "--detach", "--name", "probe", "--memory", "1g", "--network", "probe", "--publish", "127.0.0.1:2379:2379", "probe",
              "/usr/local/bin/etcd", "--data-dir", "/tmp/probe", "--listen-client-urls", "http://0.0.0.0:2379",
              "--advertise-client-urls", "http://probe:2379"],
         ]

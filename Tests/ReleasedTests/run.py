@@ -47,6 +47,8 @@ def unlisted_skips(report: pathlib.Path) -> list[str]:
 
 def main(name: str, *options: str) -> int:
     tree = clone(name)
+    # The Docker engines of earlier releases do not prepare cgroup v2. If this fails, their tests report it.
+    subprocess.run(["sh", ROOT / "Tests/Support/enable-cgroups.sh"])
     pytest = [sys.executable, "-m", "pytest", "-c", "Tests/pytest.ini", "--rootdir", "Tests", "-p", "released_plugin", "-rfEs", *options]
     environment = os.environ | {"PYTHONPATH": str(HERE), "SEED": os.environ.get("SEED") or "1"}
     statuses = set()

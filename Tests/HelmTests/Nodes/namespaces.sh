@@ -21,9 +21,18 @@ enter() {
     nsenter --target "$pid" --net --mount --uts --pid --wdns="$PWD" "${@:2}"
 }
 
-# Prints the mount point, the controllers and this process's group, for each hierarchy.
+has_only_cgroup_v2() { [ -f /sys/fs/cgroup/cgroup.controllers ]; }
+
+enable_cgroups() { sh "$(dirname "$self")/../Support/enable-cgroups.sh" "$1"; }
+
+# Prints the mount point, the controllers and the parent of the control plane's group, for each hierarchy.
+# With cgroup v1, the parent is the caller's group, so the caller's limits also apply to the pods. Version 2 allows no parent that has processes.
 hierarchies() {
     local controllers group
+    if has_only_cgroup_v2; then
+        echo "/sys/fs/cgroup v2 /"
+        return
+    fi
     while IFS=: read -r _ controllers group; do
         if [ -n "$controllers" ]; then
             echo "/sys/fs/cgroup/${controllers#name=} $controllers $group"
@@ -33,7 +42,7 @@ hierarchies() {
     done </proc/self/cgroup
 }
 
-# enter_cgroups HOST NAME: the control plane's groups are below the caller's groups, so the caller's limits also apply to the pods.
+# enter_cgroups HOST NAME
 enter_cgroups() {
     local point parent own file
     while read -r point _ parent; do
@@ -44,10 +53,11 @@ enter_cgroups() {
         mkdir "$own"
         echo "$own" >>"$1/cgroups"
         for file in cpuset.cpus cpuset.mems; do
-            [ ! -f "$own/$file" ] || cat "$own/../$file" >"$own/$file"
+            [ ! -f "$own/../$file" ] || cat "$own/../$file" >"$own/$file"
         done
         # A host gets the CPU weight of four processes.
         [ ! -f "$own/cpu.shares" ] || echo 4096 >"$own/cpu.shares"
+        [ ! -f "$own/cpu.weight" ] || echo 400 >"$own/cpu.weight"
         echo $BASHPID >"$own/cgroup.procs"
     done <"$state/hierarchies"
 }
@@ -56,9 +66,17 @@ enter_cgroups() {
 boot() {
     (
         enter_cgroups "$1" "$2"
-        exec setsid --fork unshare --net --mount --uts --ipc --cgroup --pid --fork "$self" _call "$3" "$1"
+        exec setsid --fork unshare --cgroup "$self" _call start_first_process "$1" "$3"
     ) </dev/null >>"$1/log/init.log" 2>&1
     await is_running "$1"
+}
+
+# start_first_process HOST FUNCTION: runs in the host's cgroup namespace. The first process cannot move its parent, which it does not see.
+start_first_process() {
+    if has_only_cgroup_v2; then
+        enable_cgroups "$(<"$1/cgroups")"
+    fi
+    exec unshare --net --mount --uts --ipc --pid --fork "$self" _call "$2" "$1"
 }
 
 # isolate HOST HOSTNAME: gives the first process the host's own file systems.
@@ -71,7 +89,7 @@ isolate() {
     mount -t tmpfs tmpfs /run
     mount -t tmpfs tmpfs /sys/fs/cgroup
     while read -r point controllers _; do
-        mkdir "$point"
+        mkdir -p "$point"
         if [ "$controllers" = v2 ]; then
             mount -t cgroup2 cgroup2 "$point"
         else
@@ -104,6 +122,9 @@ start_daemon() {
     GOGC=300 setsid "$@" </dev/null >>"/var/log/$1.log" 2>&1 &
     echo $! >"/run/$1.pid"
     while read -r point _; do
+        if has_only_cgroup_v2; then
+            point=$point/init
+        fi
         echo $! >"$point/cgroup.procs"
     done <"$state/hierarchies"
 }

@@ -17,7 +17,9 @@ route_pods() {
     for worker in $(seq -f 'worker-%g' $workers_max | grep -vxF "$(hostname)"); do
         echo "route add $(pod_subnet "$worker") via $(worker_address "$worker")"
     done | ip -batch -
-    sysctl -qw net.ipv4.ip_forward=1 net.bridge.bridge-nf-call-iptables=0
+    sysctl -qw net.ipv4.ip_forward=1
+    # The setting exists only if the kernel has loaded br_netfilter.
+    sysctl -qw --ignore net.bridge.bridge-nf-call-iptables=0
 }
 
 create_network() {

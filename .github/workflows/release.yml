@@ -24,8 +24,12 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
-      - name: Compare the tag with the version
+      - name: Check the tag and the repository's variables
+        env:
+          IMAGE: ${{ vars.IMAGE }}
         run: |
+          : "${IMAGE:?set this variable of the repository to REGISTRY/OWNER/NAME}"
+          case $IMAGE in *[[:upper:]]*) echo "IMAGE is $IMAGE, but an image's name must be in lower case"; exit 1 ;; esac
           version=v$(Sources/Scripts/version.sh)
           [ "$GITHUB_REF_NAME" = "$version" ] || { echo "the tag is $GITHUB_REF_NAME, and Release.swift has $version: change one of them"; exit 1; }
       - run: apt-get -qq update && apt-get -qq install -y --no-install-recommends make
@@ -54,7 +58,6 @@ jobs:
           REGISTRY_USER: ${{ vars.REGISTRY_USER || github.actor }}
           REGISTRY_TOKEN: ${{ secrets.REGISTRY_TOKEN || github.token }}
         run: |
-          : "${IMAGE:?set this variable of the repository to REGISTRY/OWNER/NAME}"
           printf %s "$REGISTRY_TOKEN" | docker login "${IMAGE%%/*}" --username "$REGISTRY_USER" --password-stdin
           version=${GITHUB_REF_NAME#v}
           for kind in "" -compat; do

@@ -19,13 +19,13 @@ jobs:
       # The runner has cgroup v2, so the tests move this container's processes to a group of their own (Tests/Support/enable-cgroups.sh).
       options: --privileged --init --volume /tmp
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - run: apt-get -qq update && apt-get -qq install -y --no-install-recommends make
       - run: git config --global --add safe.directory "$PWD" && bash .ci/run
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: logs
           include-hidden-files: true

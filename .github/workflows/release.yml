@@ -21,7 +21,7 @@ jobs:
     runs-on: ${{ matrix.runner }}
     container: swift:6.3-bookworm
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - name: Check the tag and the repository's variables
@@ -36,7 +36,7 @@ jobs:
       - run: git config --global --add safe.directory "$PWD" && make dist
         env:
           MAINTAINER: ${{ vars.MAINTAINER }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.arch }}
           include-hidden-files: true
@@ -50,7 +50,7 @@ jobs:
       contents: write
       packages: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
       - name: Push the images
         env:
           IMAGE: ${{ vars.IMAGE }}

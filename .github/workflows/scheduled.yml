@@ -36,7 +36,7 @@ jobs:
     steps:
       # Without git, the checkout would have no history, and therefore no earlier release.
       - run: apt-get -qq update && apt-get -qq install -y --no-install-recommends git make
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
           persist-credentials: false
@@ -44,7 +44,7 @@ jobs:
       - run: for folder in "$PWD" "$PWD/.git"; do git config --global --add safe.directory "$folder"; done
       - run: ${{ matrix.command }}
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.name }}
           include-hidden-files: true

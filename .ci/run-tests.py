@@ -265,7 +265,8 @@ class Results:
             self.totals = [a + b for a, b in zip(self.totals, counts)]
 
 
-def run(step: Step, say) -> tuple[int, str]:
+def run(step: Step, say) -> tuple[int, str, float]:
+    """Returns the exit status, the output and the CPU time."""
     say(f"\n=== {step.name}: {' '.join(step.command)}\n")
     output = []
     passing = PassingTests()
@@ -276,7 +277,9 @@ def run(step: Step, say) -> tuple[int, str]:
         output.append(line)
         if not passing.has(line):
             say(line)
-    return process.wait(), "".join(output)
+    _, status, usage = os.wait4(process.pid, 0)
+    process.returncode = os.waitstatus_to_exitcode(status)
+    return process.returncode, "".join(output), usage.ru_utime + usage.ru_stime
 
 
 def run_lane(steps: list[Step], say, results: Results) -> None:
@@ -286,7 +289,7 @@ def run_lane(steps: list[Step], say, results: Results) -> None:
             if results.stopped:
                 return
         began = time.monotonic()
-        status, output = run(step, say)
+        status, output, cpu_seconds = run(step, say)
         say(f"=== {step.name}: {'ok' if status == 0 else f'exit {status}'}, {time.monotonic() - began:.0f} s\n")
         counts = step.count(output) if step.count else (0, 0, 0)
         if step.count and counts[0] + counts[1] == 0:
@@ -297,7 +300,7 @@ def run_lane(steps: list[Step], say, results: Results) -> None:
             results.complaints += unlisted_skips
             status = status or 1
         outcome = COUNTS.format(*counts) if step.count else "failed" if status else "ok"
-        results.ran.append(f"  {step.name:32}{time.monotonic() - began:6.0f} s   {outcome}")
+        results.ran.append(f"  {step.name:32}{time.monotonic() - began:6.0f} s{cpu_seconds:6.0f} s of CPU   {outcome}")
         results.add(step, status, counts, output)
         step.ended.set()
         if results.stopped:

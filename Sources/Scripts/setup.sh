@@ -38,7 +38,7 @@ release_packages="libnghttp2-dev libssl-dev liblmdb-dev libc-ares-dev libyaml-de
 # age and zstd pack and unpack backups, Chromium shows the console, and iptables makes the firewalls of the bad day.
 test_packages="iproute2 nghttp2-client mount util-linux e2fsprogs zsh fish systemd dnsmasq-base curl
     golang-cfssl easy-rsa bindfs libseccomp2 xz-utils mmdebstrap systemd-container groff-base strace golang-go nginx-light gnupg patch
-    age zstd chromium iptables eslint"
+    age zstd chromium chromium-headless-shell iptables eslint"
 
 say() { echo "setup: $*"; }
 

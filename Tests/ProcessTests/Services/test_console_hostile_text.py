@@ -12,6 +12,7 @@ from keys_page import address, button, edit, link, member, names, panel, put, pu
 
 # ruff: noqa: F811
 
+NEEDS_WHOLE_BROWSER = True
 MARKUP = """"'><img src=x onerror=alert(1)><svg onload=alert(2)><b style="color:red" id=injected>"""
 INVISIBLE = "\u202e\u200b\x1b\0"
 SHOWN_INVISIBLE = r"\u202e\u200b\x1b\x00"

@@ -24,6 +24,8 @@ from .waiting import PATIENCE
 __all__ = ["Visitor", "browser", "chromium", "expect", "launched"]
 
 CHROMIUM = os.environ.get("CHROMIUM", "/usr/bin/chromium")
+# The same engine without the browser's own user interface, which takes about a second of CPU time for each page that a test opens.
+HEADLESS_SHELL = os.environ.get("CHROMIUM", "/usr/lib/chromium/chromium-headless-shell")
 # Chromium would otherwise ask its maker's servers for updates and lists. Only loopback and the networks of partition.py resolve.
 ARGUMENTS = [
     "--disable-background-networking", "--disable-component-update", "--disable-domain-reliability", "--disable-sync", "--no-pings",
@@ -40,9 +42,9 @@ expect.set_options(timeout=PATIENCE * 1000)
 
 
 @contextlib.contextmanager
-def launched() -> Iterator[Browser]:
+def launched(program: str = CHROMIUM) -> Iterator[Browser]:
     with sync_playwright() as playwright:
-        started = playwright.chromium.launch(executable_path=CHROMIUM, headless=True, args=ARGUMENTS, timeout=2 * PATIENCE * 1000)
+        started = playwright.chromium.launch(executable_path=program, headless=True, args=ARGUMENTS, timeout=2 * PATIENCE * 1000)
         try:
             yield started
         finally:
@@ -137,8 +139,10 @@ class Visitor:
 
 
 @pytest.fixture(scope="module")
-def chromium() -> Iterator[Browser]:
-    with launched() as started:
+def chromium(request: pytest.FixtureRequest) -> Iterator[Browser]:
+    """A test file gets the whole browser if it sets `NEEDS_WHOLE_BROWSER`."""
+    needs_whole_browser = getattr(request.module, "NEEDS_WHOLE_BROWSER", False)
+    with launched(CHROMIUM if needs_whole_browser else HEADLESS_SHELL) as started:
         yield started
 
 

@@ -136,8 +136,10 @@ python_at_least() {
 venv() {
     python_at_least 11
     install_missing python3-venv
-    python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))' || fail "python3 is $(python3 -V): the tests need 3.11 or later; put one first in PATH"
-    [ -x "$build/venv/bin/pip" ] || python3 -m venv "$build/venv"
+    python=python3
+    # Distributions optimize their Python with a profile, and pyenv does not. Such a Python runs the tests with a quarter less CPU time.
+    if /usr/bin/python3 -c 'import ensurepip, sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null; then python=/usr/bin/python3; fi
+    [ -x "$build/venv/bin/pip" ] || $python -m venv "$build/venv"
     python_packages requirements.txt
 }
 

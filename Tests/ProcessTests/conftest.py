@@ -5,6 +5,7 @@ import os
 import pathlib
 import signal
 import sys
+import zlib
 
 import pytest
 
@@ -19,7 +20,11 @@ from etcdtest.server import Server
 sys.path += [str(folder) for folder in sorted(pathlib.Path(__file__).parent.glob("[A-Z]*"))]
 
 BOUND_SECONDS = 300
-LONGEST = {"test_docker.py", "test_docker_stories.py", "test_docker_compat.py", "test_drawn_commands.py", "test_stories.py"}
+# Of .build/log/times/process.tsv.
+LONGEST = {
+    "test_docker.py", "test_docker_stories.py", "test_docker_compat.py", "test_compose_page.py", "test_drawn_commands.py", "test_stories.py",
+    "test_manual.py", "test_damaged_database.py", "test_histories.py", "test_takeover.py", "test_mixed_cluster.py",
+}
 
 
 def pytest_configure(config):
@@ -27,9 +32,17 @@ def pytest_configure(config):
     config.addinivalue_line("markers", "all_advice: a slower test of advice, which is selected only with ALL_ADVICE=1")
 
 
+def position(item):
+    """A fixed shuffle mixes the files that compute, such as those with containers or a browser, with the files that wait.
+
+    The longest files begin in the first half, so that none of them is left over at the end."""
+    shuffled = zlib.crc32(item.path.name.encode())
+    return shuffled // 2 if item.path.name in LONGEST else shuffled
+
+
 def pytest_collection_modifyitems(config, items):
-    """Files run side by side, in this order. The longest begin first, so that none of them is left over at the end."""
-    items.sort(key=lambda item: item.path.name not in LONGEST)
+    """Files run side by side, in this order."""
+    items.sort(key=position)
     if os.environ.get("ALL_ADVICE") != "1":
         config.hook.pytest_deselected(items=[item for item in items if item.get_closest_marker("all_advice")])
         items[:] = [item for item in items if not item.get_closest_marker("all_advice")]

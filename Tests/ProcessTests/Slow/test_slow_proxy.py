@@ -1,13 +1,16 @@
-"""The gRPC proxy distinguishes a member behind a slow link from a frozen member."""
+"""The proxy distinguishes a member behind a slow link from a frozen member."""
 
 import concurrent.futures
 import pathlib
+import re
 import signal
+import subprocess
 from collections.abc import Callable
 
 import pytest
 
 from etcdtest import slownetwork
+from etcdtest.server import Server
 from etcdtest.slownetwork import Link, SlowNetwork
 from slowmatrix.client_operations import connect_slowly
 from slowmatrix.deployment import Condition, Deployment
@@ -22,15 +25,20 @@ def run(directory: pathlib.Path, condition: Condition, operation: Callable[[Depl
         deployment.observer.inside(lambda: operation(deployment))
 
 
-def freeze_during_transfer(deployment: Deployment) -> str:
-    """Freezes the member that has transferred a fifth of a large value, and returns its URL."""
+def transferring_member(deployment: Deployment) -> Server:
+    """Waits until a member has transferred a fifth of a large value."""
     network, proxy = deployment.network, [deployment.client]
 
     def busy_members() -> list[int]:
         totals = [network.carried(proxy, [host]) + network.carried([host], proxy) for host in deployment.hosts]
         return [index for index, total in enumerate(totals) if total > deployment.condition.value_bytes / 5]
 
-    member = deployment.members[deployment.wait(busy_members, "the transfer has begun")[0]]
+    return deployment.members[deployment.wait(busy_members, "the transfer has begun")[0]]
+
+
+def freeze_during_transfer(deployment: Deployment) -> str:
+    """Returns the frozen member's URL."""
+    member = transferring_member(deployment)
     member.process.send_signal(signal.SIGSTOP)
     return member.endpoint
 
@@ -50,6 +58,35 @@ def test_a_large_transfer_moves_away_from_a_frozen_member(tmp_path: pathlib.Path
         assert "Error:" not in etcdctl.host.log("etcdctl")
 
     run(tmp_path, Condition(clients=Link(0.04, 2e6)), operation)
+
+
+def drop_status_checks_during_transfer(deployment: Deployment) -> str:
+    """Only the busiest connection still reaches its member, as on a link that it fills. Returns that member's URL."""
+    member = transferring_member(deployment)
+    sockets = subprocess.check_output([*deployment.client.prefix, "ss", "-HtinO", "dst", member.host], text=True).splitlines()
+    busiest = max(sockets, key=lambda line: sum(map(int, re.findall(r"bytes_(?:acked|received):(\d+)", line))))
+    port = busiest.split()[3].rpartition(":")[2]
+    rule = ["OUTPUT", "-p", "tcp", "-d", member.host, "!", "--sport", port, "-j", "DROP"]
+    subprocess.run([*deployment.client.prefix, "iptables", "-A", *rule], check=True)
+    return member.endpoint
+
+
+@pytest.mark.parametrize("command", ["put", "get"])
+@pytest.mark.parametrize(("fault", "is_reset"), [(drop_status_checks_during_transfer, False), (freeze_during_transfer, True)])
+def test_the_gateway_resets_a_transfer_only_if_it_stops(tmp_path: pathlib.Path, command: str, fault: Callable, is_reset: bool) -> None:
+    def operation(deployment: Deployment) -> None:
+        value = deployment.large_value()
+        deployment.put("large", value)
+        etcdctl = connect_slowly(deployment, "gateway")
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            # Without the client's keepalive pings, only the gateway can end a connection.
+            output = pool.submit(etcdctl.run, command, "large", "--keepalive-time=1h", stdin=value)
+            silent = fault(deployment)
+            assert output.result() == {"put": "OK\n", "get": f"large\n{value}\n"}[command]
+        assert any(silent in line and "does not answer" in line for line in deployment.client.log("gateway").splitlines())
+        assert ("connection reset" in etcdctl.host.log("etcdctl")) == is_reset
+
+    run(tmp_path, Condition(clients=Link(0.04, 1e6)), operation)
 
 
 def test_a_member_is_reached_whose_round_trip_exceeds_the_dial_timeout(tmp_path: pathlib.Path) -> None:

@@ -53,6 +53,8 @@ final class MemberDirectory: TimerHandler {
     var onState: (() -> Void)?
     /// Members whose answers take longer than a pulse. They keep their work, and get new work only if no other member can take it.
     private(set) var slowMembers: Set<Endpoint> = []
+    /// Members that are away because their answer is overdue, and not because they have refused the question.
+    private(set) var silentMembers: Set<Endpoint> = []
     /// The time that slow links add to a request on a new connection.
     var connectAllowance: Interval { channel.connectAllowance }
     /// Grows when a member may have been started anew, or begins to get calls.
@@ -203,7 +205,10 @@ final class MemberDirectory: TimerHandler {
         call.send(TrackedCall.statusRequest)
         call.closeSend()
         if channel.start(call, at: endpoint) {
-            return awaitAnswer(to: call, within: Self.pulse) { [weak self] in self?.take(StatusQuestion.Answer(state: .away), of: endpoint) }
+            return awaitAnswer(to: call, within: Self.pulse) { [weak self] in
+                self?.silentMembers.insert(endpoint)
+                self?.take(StatusQuestion.Answer(state: .away), of: endpoint)
+            }
         }
         asked[endpoint] = nil
         // The proxy has just started, or the member is new.
@@ -223,6 +228,8 @@ final class MemberDirectory: TimerHandler {
         asked[endpoint] = nil
         let isLate: Bool = Clock.now - askedAt >= Self.pulse
         let hasReturned: Bool = answer.state != .away && members.contains { $0.endpoint == endpoint && $0.state == .away }
+        let hasAnswered: Bool = answer.state != .away || answer.history != nil
+        if hasAnswered { silentMembers.remove(endpoint) }
         markSlow(endpoint, isLate)
         take(answer, of: endpoint)
         // The next answer shows whether the member is slow, or was frozen.
@@ -441,6 +448,7 @@ final class MemberDirectory: TimerHandler {
         for member in members where !endpoints.contains(member.endpoint) {
             sides.forget(member.endpoint)
             slowMembers.remove(member.endpoint)
+            silentMembers.remove(member.endpoint)
             reads.removeValue(forKey: member.endpoint)?.call?.cancel()
         }
         members = endpoints.map { endpoint in members.first { $0.endpoint == endpoint } ?? (endpoint, .unknown) }

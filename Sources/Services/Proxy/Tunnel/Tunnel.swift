@@ -14,6 +14,8 @@ final class Tunnel: ConnectorDelegate, TimerHandler {
     private var target: ServiceRecord?
     /// Since when another member would serve the client better.
     private var misplacedSince: Instant?
+    /// The last measurement of the connection to the member. It is taken only while the member is silent.
+    private var memberLink: TCPStatistics?
     /// In the order of their start.
     private var attempts: [(target: ServiceRecord, connector: Connector)] = []
     private var tried: [ServiceRecord] = []
@@ -59,8 +61,22 @@ final class Tunnel: ConnectorDelegate, TimerHandler {
 
     /// Its member has been unfit for a while, and another fit. Is asked regularly.
     func shouldMove(_ now: Instant) -> Bool {
-        misplacedSince = target.map(server.targets.hasBetter) == true ? misplacedSince ?? now : nil
+        let isExcused: Bool = hasTransferWithSilentMember()
+        let isMisplaced: Bool = !isExcused && target.map(server.targets.hasBetter) == true
+        misplacedSince = isMisplaced ? misplacedSince ?? now : nil
         return misplacedSince.map { now - $0 >= TunnelServer.unfitTime } ?? false
+    }
+
+    /// Whether a transfer has made progress since the last call. A transfer that fills a thin link delays the member's status checks, which use
+    /// another connection. The kernel of a frozen member still acknowledges small requests, so an upload counts only while more data is queued.
+    private func hasTransferWithSilentMember() -> Bool {
+        let earlier: TCPStatistics? = memberLink
+        let isSilent: Bool = target.map(server.members.isSilent) == true
+        memberLink = isSilent ? member.flatMap { TCPStatistics($0.descriptor) } : nil
+        guard let earlier, let memberLink else { return false }
+        let isDownloading: Bool = memberLink.receivedPackets != earlier.receivedPackets
+        let isUploading: Bool = memberLink.unsentBytes > 0 && memberLink.deliveredPackets != earlier.deliveredPackets
+        return isDownloading || isUploading
     }
 
     // MARK: Finding a member

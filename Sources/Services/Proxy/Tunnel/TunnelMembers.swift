@@ -53,6 +53,11 @@ final class TunnelMembers: TimerHandler {
         found?.directory.slowMembers.contains { $0.place == .tcp(host: record.target, port: record.port) } ?? false
     }
 
+    /// Whether the member's answer to a status check is overdue.
+    func isSilent(_ record: ServiceRecord) -> Bool {
+        found?.directory.silentMembers.contains { $0.place == .tcp(host: record.target, port: record.port) } ?? false
+    }
+
     func use(_ records: [ServiceRecord]) {
         guard Set(records) != Set(given) else { return }
         given = records

@@ -1,65 +1,57 @@
 """Compares etcd-swift with upstream etcd on slow links, on slow disks and with a CPU quota. Needs root.
 
-The exit status is 1 if an operation finishes only with upstream etcd. More than twice its time or traffic is marked, but is no failure.
+The exit status is 1 if an operation finishes only with upstream etcd, or needs more than twice its time or traffic and is not in exceptions.tsv.
 The logs of a failed run are kept in .build/failed/slow.
 """
 
 import argparse
 import concurrent.futures
-import dataclasses
 import re
 import sys
 import time
+from collections.abc import Callable
 
 from etcdtest import machine
 from slowmatrix import outcome
 from slowmatrix.cells import CELLS
-from slowmatrix.outcome import Outcome
+from slowmatrix.comparison import HEADING, Comparison
 
-# Smaller differences come from polling, heartbeats and the machine's load.
-NOISE = Outcome(seconds=1, byte_count=20_000)
-HEADING = f"{'cell':48}{'etcd s':>8}{'ours s':>8}{'ratio':>7}{'etcd kB':>9}{'ours kB':>9}{'ratio':>7}"
+# Elections and lost packets are random, and the cells compete for processors. A cell therefore fails only by the medians of several rounds.
+ROUNDS = 3
 
 
-@dataclasses.dataclass(frozen=True)
-class Comparison:
-    cell: str
-    etcd: Outcome
-    # All attempts. There are none if etcd does not finish.
-    ours: list[Outcome]
-
-    @property
-    def has_failed(self) -> bool:
-        return bool(self.ours and self.ours[-1].failure)
-
-    def marks(self) -> list[str]:
-        etcd, ours = self.etcd, self.ours[-1]
-        applies = {
-            "TIME": ours.seconds > etcd.seconds + max(etcd.seconds, NOISE.seconds),
-            "TRAFFIC": ours.byte_count > etcd.byte_count + max(etcd.byte_count, NOISE.byte_count),
-            "REPEATED": len(self.ours) > 1,
-        }
-        return [mark for mark in applies if applies[mark]]
-
-    def __str__(self) -> str:
-        if self.etcd.failure:
-            return f"{self.cell:48}  etcd does not finish: {self.etcd.failure[:120]}"
-        etcd, ours = self.etcd, self.ours[-1]
-        if self.has_failed:
-            return f"{self.cell:48}{etcd.seconds:8.1f}  FAILED: {ours.failure[:200]}"
-        times = f"{etcd.seconds:8.1f}{ours.seconds:8.1f}{ours.seconds / etcd.seconds:7.1f}"
-        traffic = f"{etcd.byte_count / 1000:9.0f}{ours.byte_count / 1000:9.0f}{ours.byte_count / etcd.byte_count:7.1f}"
-        return "  ".join([f"{self.cell:48}{times}{traffic}", *self.marks()])
+def run_ours(cell: str, options: argparse.Namespace) -> list[outcome.Outcome]:
+    attempts = [outcome.run(cell, False, options.seed)]
+    while attempts[-1].failure and len(attempts) < options.attempts:
+        attempts.append(outcome.run(cell, False, options.seed))
+    return attempts
 
 
 def compare(cell: str, options: argparse.Namespace) -> Comparison:
-    comparison = Comparison(cell, outcome.upstream(cell, options.seed, options.refresh), [])
-    for _ in range(0 if comparison.etcd.failure else options.attempts):
-        comparison.ours.append(outcome.run(cell, False, options.seed))
-        if not comparison.has_failed:
-            break
+    etcd = outcome.upstream(cell, options.seed, options.refresh)
+    comparison = Comparison(cell, [etcd], [] if etcd.failure else run_ours(cell, options))
     print(comparison, flush=True)
     return comparison
+
+
+def repeat(comparison: Comparison, options: argparse.Namespace) -> Comparison:
+    for _ in range(ROUNDS - 1):
+        if not comparison.is_unfinished:
+            comparison.etcd.append(outcome.run(comparison.cell, True, options.seed))
+            comparison.ours.extend(run_ours(comparison.cell, options))
+    print(comparison, flush=True)
+    return comparison
+
+
+def concurrently(function: Callable[..., Comparison], arguments: list, options: argparse.Namespace) -> dict[str, Comparison]:
+    # Each packet relay needs its own interpreter to be punctual.
+    with concurrent.futures.ProcessPoolExecutor(min(options.jobs, len(arguments))) as pool:
+        futures = []
+        for argument in arguments:
+            futures.append(pool.submit(function, argument, options))
+            # Starting a cluster is the part that needs processors.
+            time.sleep(0.3)
+        return {future.result().cell: future.result() for future in futures}
 
 
 def main() -> int:
@@ -81,19 +73,19 @@ def main() -> int:
         print("\n".join(cells))
         return 0
     print(HEADING, flush=True)
-    # Each packet relay needs its own interpreter to be punctual.
-    with concurrent.futures.ProcessPoolExecutor(min(options.jobs, len(cells))) as pool:
-        futures = []
-        for cell in cells:
-            futures.append(pool.submit(compare, cell, options))
-            # Starting a cluster is the part that needs processors.
-            time.sleep(0.3)
-        comparisons = [future.result() for future in futures]
-    failed = sum(comparison.has_failed for comparison in comparisons)
-    compared = sum(bool(comparison.ours) for comparison in comparisons)
-    print("\nIn the order of the matrix:", HEADING, *comparisons, sep="\n")
-    print(f"Of {len(cells)} cells, {compared} finish with etcd, and {failed} of these do not finish with etcd-swift.")
-    return 1 if failed or not compared else 0
+    comparisons = concurrently(compare, cells, options)
+    if suspects := [comparison for comparison in comparisons.values() if comparison.excesses]:
+        print(f"\nThe medians of {ROUNDS} rounds, for the cells with too much time or traffic:", HEADING, sep="\n", flush=True)
+        comparisons |= concurrently(repeat, suspects, options)
+    unfinished = sum(comparison.is_unfinished for comparison in comparisons.values())
+    compared = sum(bool(comparison.ours) for comparison in comparisons.values())
+    excessive = [cell for cell, comparison in comparisons.items() if comparison.excesses]
+    print("\nIn the order of the matrix:", HEADING, *comparisons.values(), sep="\n")
+    print(f"Of {len(cells)} cells, {compared} finish with etcd, and {unfinished} of these do not finish with etcd-swift.")
+    if excessive:
+        print(f"These need too much time or traffic: {', '.join(excessive)}.")
+        print("Fix the cause, or add a row with the reason to Tests/ProcessTests/Slow/exceptions.tsv.")
+    return 1 if unfinished or excessive or not compared else 0
 
 
 if __name__ == "__main__":

@@ -124,7 +124,7 @@ test-proxy: release ## compare with upstream etcd through etcd-proxy
 test-process: release ## test real processes: crashes, bad input, full disks
 	@Sources/Scripts/setup.sh tests docker
 	$(PYTEST) -n 4 -m "not timed" Tests/ProcessTests
-	$(PYTEST) -m timed Tests/ProcessTests
+	$(PYTEST) -p timed_plugin -m timed Tests/ProcessTests
 
 # The package is outside the checkout, and runs against etcd-swift and upstream etcd.
 test-library: release ## test the Swift library from another package

@@ -1,12 +1,22 @@
 """What pytest does differently for the tests of an earlier commit: their application gets today's library, and exceptions.tsv applies."""
 
 import csv
+import importlib.util
 import pathlib
 from unittest import mock
 
 import pytest
 
 HERE = pathlib.Path(__file__).resolve().parent
+
+
+def pytest_configure(config):
+    """Today's Tests/Support is not on the path, where it could hide files of the earlier commit."""
+    if config.getoption("markexpr") == "timed":
+        spec = importlib.util.spec_from_file_location("timed_plugin", HERE.parent / "Support/timed_plugin.py")
+        plugin = importlib.util.module_from_spec(spec)
+        spec.loader.exec_module(plugin)
+        config.pluginmanager.register(plugin)
 
 
 def pytest_collection_modifyitems(config, items):

@@ -30,7 +30,7 @@ COUNTS = "{} passed, {} failed, {} skipped"
 class Step:
     """A command, and what reads its tests' counts out of its output. Without a `needed` step nothing after it makes sense.
 
-    It waits for the end of the step `after`, which may be in an earlier lane."""
+    It waits for the end of the step `after`, which is `needed` or in an earlier lane."""
 
     def __init__(self, name, command, count=None, needed=False, after=None):
         self.name, self.command, self.count, self.needed = name, command, count, needed
@@ -82,11 +82,11 @@ class PassingTests:
         return is_one
 
 
-def pytest_step(name: str, folder: str, *options: str, before=()) -> Step:
+def pytest_step(name: str, folder: str, *options: str, before=(), after: Step | None = None) -> Step:
     file_name = re.sub(r"\W+", "-", name)
     records = ["-p", "ci_plugin", f"--file-times={LOGS}/times/{file_name}.tsv", f"--failures={LOGS}/failures/{file_name}.json"]
     command = [*before, PYTHON, "-m", "pytest", "-c", "Tests/pytest.ini", "--rootdir", "Tests", "-rfEs", *records, *options, folder]
-    return Step(name, command, pytest_counts)
+    return Step(name, command, pytest_counts, after=after)
 
 
 def sim_counts(output: str) -> tuple[int, int, int]:
@@ -101,6 +101,11 @@ IDLE = ["chrt", "--idle", "0"]
 YIELDING = IDLE if subprocess.run([*IDLE, "true"], capture_output=True).returncode == 0 else ["nice", "-n", "19"]
 # Saves work for the times when a build leaves a core idle: while all modules wait for one, and while it links.
 BESIDE_BUILD = ["nice", "-n", "7"]
+# Saves work for the times when the process tests wait. A few unit tests have timeouts, so they cannot have the idle priority.
+BESIDE_TESTS = ["nice", "-n", "14"]
+# .ci/run runs both suites at the same time, and each installs and builds what it needs.
+SETUP = ["flock", ".build/setup.lock", "sh", "Sources/Scripts/setup.sh"]
+DEBUG_BUILD = ["flock", ".build/debug-build.lock", "sh", ".ci/debug-build.sh"]
 
 # The random cases are the same in each run, unless SEED names others.
 SEED = os.environ.get("SEED") or "488148249"
@@ -128,17 +133,17 @@ def tests_with_repetitions() -> str:
     return rf"/({'|'.join(names)})\.swift:"
 
 
-BUILD_UNIT_TESTS = Step("build the unit tests", ["sh", ".ci/debug-build.sh"], needed=True)
+BUILD_UNIT_TESTS = Step("build the unit tests", DEBUG_BUILD, needed=True)
 # Swift Testing has one thread for each core, which a test keeps while it waits for a socket. So the tests without I/O get a process of their own.
 CORE_TESTS = rf"^({'|'.join(sorted(folder.name for folder in (ROOT / 'Tests/Core').iterdir()))})\."
 
 # One stage after the other. The lanes of a stage run side by side, the steps of a lane one after the other.
 STAGES = [
     [
-        [Step("build the programs", ["sh", ".ci/debug-build.sh", "programs"], needed=True)],
+        [Step("build the programs", [*DEBUG_BUILD, "programs"], needed=True)],
         [
             # Debian's packages are there by now: none may change under a compiler.
-            Step("setup", ["sh", "Sources/Scripts/setup.sh", "reference"], needed=True),
+            Step("setup", [*SETUP, "reference"], needed=True),
             Step("check", [*BESIDE_BUILD, "sh", ".ci/format.sh", "check"]),
         ],
     ],
@@ -157,38 +162,41 @@ NOT_RUN = """`make test-system` adds tests of the optimized programs: crashes, f
 containers, packages, the console in a browser, bad days, longer simulations and all repetitions of the random tests.
 It needs root, and installs Docker, systemd and Chromium."""
 
+# It gives way to `make test` in .ci/run, whose tests are therefore done before the process tests begin.
+BUILD_RELEASE = Step("release", [*BESIDE_BUILD, "sh", "Sources/Scripts/release.sh", "--without-simulator"], needed=True)
+SYSTEM_SETUP = Step("setup", [*SETUP, "tests"], needed=True)
+# They come first, while there is still computing to do that can give way to them.
+TIMED_TESTS = pytest_step("process, timed", "Tests/ProcessTests", "-p", "timed_plugin", "-m", "timed", after=SYSTEM_SETUP)
+
 SYSTEM_STAGES = [
     [
-        [Step("release", ["sh", "Sources/Scripts/release.sh", "--without-simulator"], needed=True)],
+        [BUILD_RELEASE, TIMED_TESTS, pytest_step("process", "Tests/ProcessTests", "-n", "6", "-m", "not timed", "--durations=15")],
         [
-            Step("setup", [*BESIDE_BUILD, "sh", "Sources/Scripts/setup.sh", "tests"], needed=True),
+            SYSTEM_SETUP,
             BUILD_UNIT_TESTS,
-            unit_tests("repetitions of unit tests", "all", "--no-parallel", "--filter", tests_with_repetitions(), before=BESIDE_BUILD),
+            unit_tests("repetitions of unit tests", "all", "--no-parallel", "--filter", tests_with_repetitions(), before=BESIDE_TESTS),
         ],
-    ],
-    [
-        [pytest_step("process", "Tests/ProcessTests", "-n", "5", "-m", "not timed", "--durations=15")],
         [
-            pytest_step("conformance, the rest", "Tests/ConformanceTests", "-m", "system"),
+            pytest_step("conformance, the rest", "Tests/ConformanceTests", "-m", "system", after=TIMED_TESTS),
             # `make test-long` has most other commands of etcdctl so too.
-            pytest_step("conformance with TLS and users", "Tests/ConformanceTests/test_ctl_auth.py", before=["env", "SECURE=1"]),
+            pytest_step("conformance with TLS and users", "Tests/ConformanceTests/test_ctl_auth.py", before=["env", "SECURE=1"], after=TIMED_TESTS),
             # `make test-proxy` runs all of it. In these files, clients share most at the proxy.
             pytest_step(
                 "conformance through etcd-proxy", "Tests/ConformanceTests/test_watch.py", "Tests/ConformanceTests/test_lease.py",
-                "Tests/ConformanceTests/test_locks.py", before=["env", "THROUGH=grpc"]),
-            pytest_step("crashes without shared turns", *CRASH_TESTS, before=["env", "SHARED_TURNS=false"]),
-            # In one process, because its tests share the build of an application.
-            pytest_step("library", "Tests/LibraryTests"),
-            # Its days mostly wait. The common conftest.py would draw a new seed for each run.
-            pytest_step("bad day", "Tests/BadDayTests", "--noconftest", "-n", "2", "--dist", "load"),
+                "Tests/ConformanceTests/test_locks.py", before=["env", "THROUGH=grpc"], after=TIMED_TESTS),
+            pytest_step("crashes without shared turns", *CRASH_TESTS, before=["env", "SHARED_TURNS=false"], after=TIMED_TESTS),
         ],
         [
-            Step("build the simulator", [*BESIDE_BUILD, "sh", "Sources/Scripts/release.sh", "etcd-sim"], needed=True),
+            # In one process, because its tests share the build of an application.
+            pytest_step("library", "Tests/LibraryTests", after=TIMED_TESTS),
+            # Its days mostly wait. The common conftest.py would draw a new seed for each run.
+            pytest_step("bad day", "Tests/BadDayTests", "--noconftest", "-n", "2", "--dist", "load", after=TIMED_TESTS),
+        ],
+        [
+            Step("build the simulator", [*YIELDING, "sh", "Sources/Scripts/release.sh", "etcd-sim"], needed=True, after=BUILD_RELEASE),
             simulation("dist", 20),
         ],
     ],
-    # Alone: an idle priority does not give way to containers, which are in other control groups.
-    [[pytest_step("process, timed", "Tests/ProcessTests", "-m", "timed")]],
 ]
 SUITES = {"test": STAGES, "test-system": SYSTEM_STAGES}
 
@@ -200,7 +208,7 @@ def stages_of_test_target(target: str) -> list[list[list[Step]]]:
     tests.after = build
     files = (ROOT / "Tests").glob(f"**/{target}/**/*.swift")
     runs_upstream_etcd = any(".build/reference" in file.read_text(encoding="utf-8") for file in files)
-    setup = [Step("setup", ["sh", "Sources/Scripts/setup.sh", "reference"], needed=True)] if runs_upstream_etcd else []
+    setup = [Step("setup", [*SETUP, "reference"], needed=True)] if runs_upstream_etcd else []
     return [[[*setup, build, tests]]]
 
 
@@ -309,7 +317,7 @@ def run_lane(steps: list[Step], say, results: Results) -> None:
 
 def run_stage(lanes: list[list[Step]], results: Results) -> None:
     if (os.cpu_count() or 1) < 2:
-        lanes = [[step for lane in lanes for step in lane]]
+        lanes = [sorted((step for lane in lanes for step in lane), key=lambda step: not step.needed)]
     printer = Printer(len(lanes))
 
     def work(number: int) -> None:
@@ -369,6 +377,8 @@ def run_suite(name: str, is_rerun: bool = False) -> int:
         if step.count is pytest_counts:
             step.command += ["--only-failures"] if record.remaining.get(step.name) else []
             step.command += ["--strict-skips"] if is_system else []
+        if not step.needed and step.name not in record.remaining:
+            step.ended.set()
     stages = [[[step for step in lane if step.needed or step.name in record.remaining] for lane in lanes] for lanes in SUITES[name]]
     return main(stages, "" if is_system else NOT_RUN, record, has_strict_skips=is_system)
 
@@ -391,6 +401,7 @@ def rerun_failed() -> int:
 
 
 if __name__ == "__main__":
+    LOGS.mkdir(parents=True, exist_ok=True)
     if sys.argv[1:2] == ["unit"]:
         sys.exit(main(stages_of_test_target(sys.argv[2])))
     if sys.argv[1:2] == ["rerun"]:

@@ -1,5 +1,6 @@
 """`make test`'s own program: what it prints of suites that run side by side, and its closing line."""
 
+import csv
 import importlib.util
 import os
 import shutil
@@ -138,11 +139,52 @@ def test_a_rerun_repeats_all_tests_of_an_interrupted_step(suite):
     assert suite("test", "def test_a(): pass\ndef test_b(): pass", is_rerun=True)[1].endswith("\n2 passed, 0 failed, 0 skipped\n")
 
 
-def test_ci_runs_the_system_tests_after_a_failure_and_still_fails(tmp_path):
-    (tmp_path / "make").write_text('#!/bin/sh\necho "ran $1"\n[ "$1" = test-system ]\n')
-    (tmp_path / "make").chmod(0o755)
-    done = subprocess.run(["bash", paths.ROOT / ".ci/run"], env={"PATH": f"{tmp_path}:{os.defpath}"}, capture_output=True, text=True)
-    assert done.returncode != 0 and "ran test-system" in done.stdout
+def test_a_rerun_does_not_wait_for_a_step_that_has_passed(runner, tmp_path):
+    runner.LOGS = tmp_path
+    for is_rerun, status in ((False, 1), (True, 0)):
+        first, second = step(runner, "first", 1, passed=1), step(runner, "second", 1, passed=1, status=status)
+        second.after = first
+        runner.SUITES["test"] = [[[first], [second]]]
+        assert runner.run_suite("test", is_rerun) == status
+
+
+@pytest.mark.parametrize("suite", ["test", "test-system"])
+def test_on_one_core_no_step_waits_for_a_later_one(runner, monkeypatch, suite):
+    monkeypatch.setattr(runner.os, "cpu_count", lambda: 1)
+    order = []
+    monkeypatch.setattr(runner, "run_lane", lambda steps, say, results: order.extend(steps))
+    runner.main(runner.SUITES[suite])
+    assert [step.name for index, step in enumerate(order) if step.after not in (None, *order[:index])] == []
+
+
+@pytest.mark.parametrize("workers", ["0", "1"])
+def test_the_cpu_time_of_a_file_includes_its_running_and_exited_programs(tmp_path, workers):
+    burn = "import time\nwhile time.process_time() < 0.5: pass\nprint(flush=True)\nimport sys\nsys.stdin.read()"
+    start = f"subprocess.Popen([sys.executable, '-c', {burn!r}], stdin=subprocess.PIPE, stdout=subprocess.PIPE)"
+    bodies = {"exited": f"{start}.communicate()", "running": f"sys.kept = {start}; sys.kept.stdout.readline()", "waiting": "time.sleep(0.5)"}
+    for name, body in bodies.items():
+        (tmp_path / f"test_{name}.py").write_text(f"import subprocess, sys, time\ndef test_a(): {body}\n")
+    command = [sys.executable, "-m", "pytest", "-p", "ci_plugin", "-n", workers, "--file-times=times.tsv"]
+    subprocess.run(command, cwd=tmp_path, env=os.environ | {"PYTHONPATH": str(paths.ROOT / "Tests/Support")}, check=True)
+    with (tmp_path / "times.tsv").open() as table:
+        busy = {row["file"] for row in csv.DictReader(table, delimiter="\t") if float(row["CPU seconds"]) >= 0.4}
+    assert busy == {"test_exited.py", "test_running.py"}
+
+
+@pytest.mark.parametrize("failing", ["test", "test-system", "neither"])
+def test_ci_runs_both_suites_at_the_same_time_and_fails_if_one_fails(tmp_path, failing):
+    for folder in (".ci", "Sources/Scripts"):
+        (tmp_path / folder).mkdir(parents=True)
+    shutil.copy(paths.ROOT / ".ci/run", tmp_path / ".ci")
+    os.mkfifo(tmp_path / "pipe")
+    # Opening the pipe blocks each suite until the other one runs.
+    meet = 'if [ "$1" = test ]; then : >pipe; else : <pipe; fi'
+    for name, text in {"make": f'{meet}\necho "ran $1."\n[ "$1" != {failing} ]', "Sources/Scripts/setup.sh": ""}.items():
+        (tmp_path / name).write_text(f"#!/bin/sh\n{text}\n")
+        (tmp_path / name).chmod(0o755)
+    done = subprocess.run(["bash", tmp_path / ".ci/run"], env={"PATH": f"{tmp_path}:{os.defpath}"}, capture_output=True, text=True)
+    assert "ran test.\nran test-system.\n" in done.stdout
+    assert (done.returncode != 0, f"=== make {failing} has failed" in done.stdout) == (failing != "neither", failing != "neither")
 
 
 @pytest.mark.parametrize("name", ["test", "test-system"])

@@ -104,8 +104,8 @@ BESIDE_BUILD = ["nice", "-n", "7"]
 # Saves work for the times when the process tests wait. A few unit tests have timeouts, so they cannot have the idle priority.
 BESIDE_TESTS = ["nice", "-n", "14"]
 # .ci/run runs both suites at the same time, and each installs and builds what it needs.
-SETUP = ["flock", ".build/setup.lock", "sh", "Sources/Scripts/setup.sh"]
-DEBUG_BUILD = ["flock", ".build/debug-build.lock", "sh", ".ci/debug-build.sh"]
+SETUP = ["flock", "--close", ".build/setup.lock", "sh", "Sources/Scripts/setup.sh"]
+DEBUG_BUILD = ["flock", "--close", ".build/debug-build.lock", "sh", ".ci/debug-build.sh"]
 
 # The random cases are the same in each run, unless SEED names others.
 SEED = os.environ.get("SEED") or "488148249"

@@ -137,7 +137,7 @@ venv() {
     python_at_least 11
     install_missing python3-venv
     python=python3
-    # Distributions optimize their Python with a profile, and pyenv does not. Such a Python runs the tests with a quarter less CPU time.
+    # The distribution's Python is faster than a default build of pyenv, because it is optimized with a profile.
     if /usr/bin/python3 -c 'import ensurepip, sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null; then python=/usr/bin/python3; fi
     [ -x "$build/venv/bin/pip" ] || $python -m venv "$build/venv"
     python_packages requirements.txt

@@ -89,6 +89,23 @@ def test_the_gateway_resets_a_transfer_only_if_it_stops(tmp_path: pathlib.Path, 
     run(tmp_path, Condition(clients=Link(0.04, 1e6)), operation)
 
 
+def test_small_events_do_not_keep_a_connection_at_a_silent_member(tmp_path: pathlib.Path) -> None:
+    def operation(deployment: Deployment) -> None:
+        value = deployment.large_value()
+        etcdctl = connect_slowly(deployment, "gateway")
+        etcdctl.spawn("watch", "watch", "watched", f"--rev={deployment.put('watched', value)}")
+        etcdctl.wait_output("watch", value)
+        drop_status_checks_during_transfer(deployment)
+
+        def is_reset_after_event() -> bool:
+            deployment.put("watched", "small")
+            return "closing connections" in deployment.client.log("gateway")
+
+        deployment.wait(is_reset_after_event, "the gateway resets the connection")
+
+    run(tmp_path, Condition(clients=Link(0.01)), operation)
+
+
 def test_a_member_is_reached_whose_round_trip_exceeds_the_dial_timeout(tmp_path: pathlib.Path) -> None:
     def operation(deployment: Deployment) -> None:
         assert connect_slowly(deployment, "grpc-proxy").run("get", "key") == "key\nvalue\n"

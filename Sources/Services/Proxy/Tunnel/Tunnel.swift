@@ -14,8 +14,9 @@ final class Tunnel: ConnectorDelegate, TimerHandler {
     private var target: ServiceRecord?
     /// Since when another member would serve the client better.
     private var misplacedSince: Instant?
-    /// The last measurement of the connection to the member. It is taken only while the member is silent.
-    private var memberLink: TCPStatistics?
+    private var bytesFromMember: UInt64 = 0
+    /// The bytes from and to the member when it fell silent, or when a transfer last made progress. Nil unless the member is silent.
+    private var transferred: (down: UInt64, up: UInt64)?
     /// In the order of their start.
     private var attempts: [(target: ServiceRecord, connector: Connector)] = []
     private var tried: [ServiceRecord] = []
@@ -33,6 +34,9 @@ final class Tunnel: ConnectorDelegate, TimerHandler {
     /// The last bytes came from the client: a member may be about to answer.
     private(set) var awaitsMember = false
     private var isOver = false
+
+    /// Separates a large transfer from the small responses of a busy client.
+    private static let progressBytesMin: UInt64 = 16 << 10
 
     init(_ descriptor: Int32, _ server: TunnelServer) {
         self.server = server
@@ -67,16 +71,21 @@ final class Tunnel: ConnectorDelegate, TimerHandler {
         return misplacedSince.map { now - $0 >= TunnelServer.unfitTime } ?? false
     }
 
-    /// Whether a transfer has made progress since the last call. A transfer that fills a thin link delays the member's status checks, which use
-    /// another connection. The kernel of a frozen member still acknowledges small requests, so an upload counts only while more data is queued.
+    /// Whether a large transfer has made progress. A transfer that fills a thin link delays the member's status checks, which use another
+    /// connection. The kernel of a frozen member still acknowledges requests, so an upload qualifies only while more data is queued.
     private func hasTransferWithSilentMember() -> Bool {
-        let earlier: TCPStatistics? = memberLink
         let isSilent: Bool = target.map(server.members.isSilent) == true
-        memberLink = isSilent ? member.flatMap { TCPStatistics($0.descriptor) } : nil
-        guard let earlier, let memberLink else { return false }
-        let isDownloading: Bool = memberLink.receivedPackets != earlier.receivedPackets
-        let isUploading: Bool = memberLink.unsentBytes > 0 && memberLink.deliveredPackets != earlier.deliveredPackets
-        return isDownloading || isUploading
+        guard isSilent, let member, let link = TCPStatistics(member.descriptor) else {
+            transferred = nil
+            return false
+        }
+        let present: (down: UInt64, up: UInt64) = (bytesFromMember, link.acknowledgedBytes)
+        let earlier: (down: UInt64, up: UInt64) = transferred ?? present
+        let isDownloading: Bool = present.down >= earlier.down + Self.progressBytesMin
+        let isUploading: Bool = present.up >= earlier.up + Self.progressBytesMin && link.unsentBytes > 0
+        let hasProgress: Bool = isDownloading || isUploading
+        transferred = hasProgress ? present : earlier
+        return hasProgress
     }
 
     // MARK: Finding a member
@@ -169,6 +178,7 @@ final class Tunnel: ConnectorDelegate, TimerHandler {
         case .bytes(let count):
             lastByteAt = server.loop.now
             awaitsMember = end === client
+            if !awaitsMember { bytesFromMember += UInt64(count) }
             if awaitsMember { hasSpoken = true } else if hasSpoken { hasAnswer = true }
             return other.send(unsafe RawSpan(_unsafeStart: server.buffer.baseAddress.unsafelyUnwrapped, byteCount: count))
         }

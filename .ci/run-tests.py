@@ -10,6 +10,7 @@ import collections
 import os
 import pathlib
 import re
+import signal
 import subprocess
 import sys
 import threading
@@ -258,6 +259,10 @@ class Results:
         self.stopped = False
         self.lock = threading.Lock()
 
+    def interrupt(self) -> None:
+        self.stopped = True
+        self.broken.append("interrupted")
+
     def add(self, step: Step, status: int, counts: tuple[int, int, int], output: str) -> None:
         with self.lock:
             self.skips += skips(output)
@@ -335,10 +340,13 @@ def run_stage(lanes: list[list[Step]], results: Results) -> None:
             printer.close(number)
 
     threads = [threading.Thread(target=work, args=(number,)) for number in range(len(lanes))]
+    # Ctrl-C also reaches the running steps. The lanes then start no further step.
+    usual_handler = signal.signal(signal.SIGINT, lambda *_: results.interrupt())
     for thread in threads:
         thread.start()
     for thread in threads:
         thread.join()
+    signal.signal(signal.SIGINT, usual_handler)
 
 
 def summary(results: Results, seconds: float, not_run: str) -> str:

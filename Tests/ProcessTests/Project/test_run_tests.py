@@ -4,6 +4,7 @@ import csv
 import importlib.util
 import os
 import shutil
+import signal
 import subprocess
 import sys
 
@@ -59,6 +60,19 @@ def test_a_step_waits_for_the_build_in_another_lane(runner, capfd, status):
     suite.after = build
     assert runner.main([[[build], [suite]]]) == status
     assert ("line of suite" in capfd.readouterr().out) == (status == 0)
+
+
+def test_no_step_starts_after_ctrl_c():
+    script = """if True:
+        import runpy, sys
+        runner = runpy.run_path(".ci/run-tests.py")
+        first = runner["Step"]("first", ["sh", "-c", "echo running; exec sleep 600"])
+        sys.exit(runner["main"]([[[first, runner["Step"]("second", ["true"])]]]))"""
+    with subprocess.Popen([sys.executable, "-c", script], cwd=paths.ROOT, stdout=subprocess.PIPE, text=True, start_new_session=True) as process:
+        assert "running\n" in iter(process.stdout.readline, "")
+        os.killpg(process.pid, signal.SIGINT)
+        printed = process.stdout.read()
+    assert process.returncode == 1 and "interrupted" in printed and "=== second" not in printed
 
 
 def test_a_step_that_cannot_be_started_fails_the_run(runner, capfd, tmp_path):

@@ -104,6 +104,7 @@ test-system: ## run the tests of the optimized build (needs root)
 
 # Repeats the builds, and the tests that have not passed in the last `make test` and `make test-system`, with the same seed.
 test-failed: ## rerun only what failed
+	@Sources/Scripts/setup.sh python-3.11
 	@python3 .ci/run-tests.py failed
 
 test-swift: ## run all unit tests

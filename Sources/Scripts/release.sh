@@ -28,7 +28,8 @@ if [ -n "$target" ]; then
     export PKG_CONFIG_LIBDIR PKG_CONFIG_PATH=
 fi
 if ! re2_libraries=$(pkg-config --static --libs-only-l re2); then
-    echo "release: pkg-config cannot list the libraries that RE2 needs: run Sources/Scripts/setup.sh packages${target:+ for-$target}" >&2
+    echo "release: pkg-config cannot list the libraries that RE2 needs. Run Sources/Scripts/setup.sh packages${target:+ for-$target}." >&2
+    echo "release: if you have installed RE2 yourself, add the folder with its file re2.pc to PKG_CONFIG_PATH." >&2
     exit 1
 fi
 for library in $re2_libraries; do libraries="$libraries -Xlinker $library"; done

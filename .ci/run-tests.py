@@ -163,8 +163,8 @@ NOT_RUN = """`make test-system` adds tests of the optimized programs: crashes, f
 containers, packages, the console in a browser, bad days, longer simulations and all repetitions of the random tests.
 It needs root, and installs Docker, systemd and Chromium."""
 
-# It gives way to `make test` in .ci/run, whose tests are therefore done before the process tests begin.
-BUILD_RELEASE = Step("release", [*BESIDE_BUILD, "sh", "Sources/Scripts/release.sh", "--without-simulator"], needed=True)
+# `nice` would not reach its compilers: as root, SwiftPM starts them with the default value.
+BUILD_RELEASE = Step("release", ["sh", "Sources/Scripts/release.sh", "--without-simulator"], needed=True)
 SYSTEM_SETUP = Step("setup", [*SETUP, "tests"], needed=True)
 # They come first, while there is still computing to do that can give way to them.
 TIMED_TESTS = pytest_step("process, timed", "Tests/ProcessTests", "-p", "timed_plugin", "-m", "timed", after=SYSTEM_SETUP)

@@ -34,10 +34,6 @@ let package = Package(
 """
 # The headers of the C libraries that only the servers and tools need. The application gets versions that stop a compiler.
 FORBIDDEN = ["lmdb.h", "yaml.h", "re2/re2.h", "zstd.h", "crypt.h"]
-# As in .ci/debug-build.sh. This halves the CPU time of the build.
-ONE_COMPILER_FOR_EACH_MODULE = [
-    "-whole-module-optimization", "-disable-batch-mode", "-no-emit-module-separately-wmo", "-num-threads", "2", "-index-ignore-system-modules",
-]
 
 
 def recipe(name: str) -> str:
@@ -81,8 +77,6 @@ def build(folder: pathlib.Path, configuration="debug", product=None) -> pathlib.
     words = ["swift", "build", "-c", configuration, "-debug-info-format", "none", "--disable-dependency-cache", "-Xcc", f"-I{folder}/include"]
     # SwiftPM remembers the commit of each version that it has seen, and the next run has another.
     words += ["--security-path", str(folder / "security"), *(["--product", product] if product else ["--build-tests"])]
-    if configuration == "debug":
-        words += [word for flag in ONE_COMPILER_FOR_EACH_MODULE for word in ("-Xswiftc", flag)]
     done = subprocess.run(words, cwd=package, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     assert done.returncode == 0, done.stdout[-6000:]
     return package / ".build" / configuration

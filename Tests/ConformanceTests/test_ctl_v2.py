@@ -19,6 +19,8 @@ pytestmark = pytest.mark.system
 
 V2_NAMES = {"ETCDCTL_CACERT": "ETCDCTL_CA_FILE", "ETCDCTL_CERT": "ETCDCTL_CERT_FILE", "ETCDCTL_KEY": "ETCDCTL_KEY_FILE"}
 TOOLS = {"official": paths.ETCDCTLS["3.5.16"], "ours": paths.ETCDCTL}
+# The server hashes the password of each request, which on a busy machine can take longer than the default timeout.
+PATIENT = ["--timeout=50s", "--total-timeout=50s"]
 
 
 class Side:
@@ -54,12 +56,12 @@ def sides():
         side.server.close()
 
 
-def same(sides, steps):
+def same(sides, steps, flags=()):
     """`steps` are command lines, with the text for standard input behind a `<`."""
     different = []
     for step in steps:
         line, _, text = step.partition(" <")
-        official, ours = (side.run(line.split(" ") if line else [], text) for side in sides)
+        official, ours = (side.run([*flags, *line.split(" ")] if line else [], text) for side in sides)
         if official != ours:
             different.append(f"{step}\n  official: {official}\n  ours:     {ours}")
     assert not different, "\n".join(different)
@@ -164,7 +166,7 @@ def test_users_and_roles(sides):
         "role add ops", "user grant ann --roles web --roles ops", "user get ann", "user revoke ann --roles ops", "user grant ann --roles web", "user grant ann", "user get ann", "user revoke ann --roles web", "user get ann",
         "auth enable", "auth enable", "-u root:secret user list", "user list", "-u root:wrong get /k", "-u root:secret set /k v", "-u ann:pw get /k",
         "-u root:secret role remove web", "-u root:secret user remove ann", "-u root:secret auth disable", "auth disable", "auth disable x",
-    ])
+    ], flags=PATIENT)
 
 
 def test_nobody_answers(sides):

@@ -171,7 +171,8 @@ TIMED_TESTS = pytest_step("process, timed", "Tests/ProcessTests", "-p", "timed_p
 
 SYSTEM_STAGES = [
     [
-        [BUILD_RELEASE, TIMED_TESTS, pytest_step("process", "Tests/ProcessTests", "-n", "6", "-m", "not timed", "--durations=15")],
+        # These workers and the lane of the conformance tests keep two cores busy. More workers only make each test slower.
+        [BUILD_RELEASE, TIMED_TESTS, pytest_step("process", "Tests/ProcessTests", "-n", "5", "-m", "not timed", "--durations=15")],
         [
             SYSTEM_SETUP,
             BUILD_UNIT_TESTS,
@@ -186,8 +187,6 @@ SYSTEM_STAGES = [
                 "conformance through etcd-proxy", "Tests/ConformanceTests/test_watch.py", "Tests/ConformanceTests/test_lease.py",
                 "Tests/ConformanceTests/test_locks.py", before=["env", "THROUGH=grpc"], after=TIMED_TESTS),
             pytest_step("crashes without shared turns", *CRASH_TESTS, before=["env", "SHARED_TURNS=false"], after=TIMED_TESTS),
-        ],
-        [
             # In one process, because its tests share the build of an application.
             pytest_step("library", "Tests/LibraryTests", after=TIMED_TESTS),
             # Its days mostly wait. The common conftest.py would draw a new seed for each run.

@@ -206,7 +206,7 @@ def test_a_console_that_only_reads_shows_keys_and_history_and_offers_no_change(m
     put(client, b"/a/key", b"new")
 
     def look(page) -> None:
-        page.get_by_role("link", name="Keys").click()
+        page.get_by_role("link", name="Keys", exact=True).click()
         row(page, "/a/").click()
         expect(names(page)).to_have_text(["key"])
         expect(page.get_by_role("main").get_by_text(re.compile("New key|Delete"))).to_have_count(0)

@@ -9,6 +9,7 @@ import Testing
         ("read only by the replica", ["leaderMessages", "campaignedByTransfer", "heartbeatTicksLeft"]),
         ("of no effect after a step", ["messages", "readStates", "refusals", "ticked", "softStateTaken", "isStepConfirmed"]),
         ("follows from the rest, or from the writes under way", ["isTakingOver", "hardStateWrite"]),
+        ("adds only a checksum, which always matches because no scenario uses a term twice", ["needsChecksum"]),
         ("no scenario fills the window", ["inflight"]),
     ]
 

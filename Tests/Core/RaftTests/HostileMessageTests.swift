@@ -139,7 +139,7 @@ import Testing
             let report = LeaderReport(lastFence: LogIndex(max(1, number())), heldByAll: LogIndex(number()), missesAnswers: message.reject)
             let details: [Message.Detail] = [
                 .none, .none, .fenced(after: LogIndex(number())), .commitNotice, .leaderReport(report),
-                .memberReport(MemberReport(priority: number())), .senderTerm(Term(number())),
+                .memberReport(MemberReport(priority: number())), .senderTerm(Term(number())), .checksumOfPrevious(number()),
             ]
             message.detail = details.randomElement(using: &random)!
             let consecutive = Bool.random(using: &random)

@@ -21,6 +21,7 @@ struct MessageDetailTests {
 
     @Test func `the other details stand in fields that etcd leaves empty`() throws {
         #expect(try fields(.append, .commitNotice) == [0, 0, 0, 1, 0])
+        #expect(try fields(.append, .checksumOfPrevious(7)) == [0, 0, 0, 0, 7])
         #expect(try fields(.readIndex, .senderTerm(Term(8))) == [0, 8, 0, 0, 0])
         var leader = LeaderReport(lastFence: LogIndex(9), heldByAll: LogIndex(6), missesAnswers: true)
         #expect(try fields(.heartbeat, .leaderReport(leader)) == [0, 9, 0, 1, 6])

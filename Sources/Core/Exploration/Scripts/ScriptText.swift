@@ -55,7 +55,7 @@ extension Message {
 
     private var detailWords: [String] {
         switch detail {
-        case .none, .memberReport: []
+        case .none, .memberReport, .checksumOfPrevious: []
         case .fenced(let index): ["fencedAfter=\(index)"]
         case .commitNotice: ["notice"]
         case .snapshot(let snapshot): [snapshot.metadata.position.scriptText]

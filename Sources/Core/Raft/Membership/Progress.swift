@@ -57,6 +57,8 @@ struct Progress: Sendable {
     var commitSent = LogIndex.zero
     /// An append must be sent even without new entries, to find out how far the follower's log matches.
     var needsAppend = false
+    /// The next append carries a checksum of the preceding entry. This stays set while the member is probed, because a probe may be lost.
+    var needsChecksum: Bool = true
 
     init(id: MemberID, next: LogIndex, inflightMax: Int) {
         self.id = id
@@ -86,6 +88,7 @@ struct Progress: Sendable {
         self.state = state
         isProbeSent = false
         isLargeProbeSent = false
+        needsChecksum = true
         pendingSnapshot = .zero
         inflight.removeAll()
     }

@@ -41,6 +41,8 @@ package struct Message: Sendable, Equatable {
         case fenced(after: LogIndex)
         /// Of an append without entries: it only says how far the log is committed. A follower answers it only to reject it.
         case commitNotice
+        /// Of any other append: the leader's checksum of its log at `index` (`RaftNode+LogMatching.swift`).
+        case checksumOfPrevious(UInt64)
         /// On the heap, because it is rare and would double the size of every message.
         indirect case snapshot(Snapshot)
         /// Of a heartbeat. A leader that sends one keeps fences.
@@ -95,6 +97,8 @@ package struct Message: Sendable, Equatable {
 
     package var isCommitNotice: Bool { if case .commitNotice = detail { true } else { false } }
 
+    package var hasDetail: Bool { if case .none = detail { false } else { true } }
+
     package var isFencedProposal: Bool { if case .fenced = detail { true } else { false } }
 
     package var leaderReport: LeaderReport? { if case .leaderReport(let report) = detail { report } else { nil } }
@@ -107,7 +111,7 @@ package struct Message: Sendable, Equatable {
         switch detail {
         case .fenced(let index): index
         case .leaderReport(let report): report.lastFence
-        case .none, .commitNotice, .snapshot, .memberReport, .senderTerm: index
+        case .none, .commitNotice, .checksumOfPrevious, .snapshot, .memberReport, .senderTerm: index
         }
     }
 }

@@ -71,6 +71,8 @@ package struct Refusal: Error, Equatable, Sendable {
         case commitBeyondLog(commit: LogIndex, last: LogIndex)
         /// The leader would overwrite an entry that this member knows to be committed.
         case conflictWithCommitted(at: LogIndex, commit: LogIndex)
+        /// The leader has another entry with the same index and term, so one of the two members belongs to a cluster that was reverted to a disk image.
+        case otherEntryOfSameTerm(at: LogIndex)
         /// Two members claim to lead the same term.
         case secondLeader(known: MemberID)
         /// A follower has entries of this leader's own term, or committed ones, that the leader itself does not have: **the
@@ -109,7 +111,7 @@ package struct Refusal: Error, Equatable, Sendable {
     /// True if this member's log contradicts the sender's, so that one of the two must stop.
     package var isContradiction: Bool {
         switch reason {
-        case .commitBeyondLog, .conflictWithCommitted, .acknowledgesBeyondLog: isConfirmed
+        case .commitBeyondLog, .conflictWithCommitted, .otherEntryOfSameTerm, .acknowledgesBeyondLog: isConfirmed
         case .secondLeader, .entriesNotConsecutive, .wrongAddressee, .senderMissing, .termMissing,
             .outOfRange, .logTermAfterTerm, .snapshotMissing, .snapshotConfigurationInvalid, .notInSnapshot, .snapshotTooOld,
             .contextMissing:
@@ -132,6 +134,8 @@ extension Refusal: CustomStringConvertible {
                 + Advice.replaceMember
         case .conflictWithCommitted(let index, let commit):
             "it would overwrite entry \(index), but everything up to \(commit) is committed here. " + Self.contradictingLogs
+        case .otherEntryOfSameTerm(let index):
+            "its log has other data than this member's log at entry \(index), as after a start from an old disk image. " + Self.contradictingLogs
         case .secondLeader(let known): "member \(known.hex) already leads this term"
         case .acknowledgesBeyondLog(let index, let last):
             "it has everything up to entry \(index), but the log of this member, which leads, ends at \(last). " + Self.contradictingLogs

@@ -20,7 +20,7 @@
                 numbers([UInt64(peer.state.rawValue), UInt64(peer.silentTicks), peer.readAcknowledged])
                 flags([peer.isProbeSent, peer.isLargeProbeSent, peer.isRecentlyActive, peer.confirmsReads, peer.needsAppend])
             }
-            for part in [takeover, succession, offered, reads, held.isEmpty ? nil : held] as [Any?] { value(part) }
+            for part in [takeover, succession, difference, offered, reads, held.isEmpty ? nil : held] as [Any?] { value(part) }
         }
     }
 #endif

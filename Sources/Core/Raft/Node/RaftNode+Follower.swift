@@ -5,6 +5,12 @@ extension RaftNode {
     mutating func handleAppend(_ message: borrowing Message) {
         precondition(role == .follower)
         guard areConsecutive(message) else { return refuse(message, .entriesNotConsecutive) }
+        // A later append of this leader may continue after the difference, and would then look right.
+        if difference?.term != term, let index = differenceWithSameTerm(message) {
+            guard isStepConfirmed else { return refuse(message, .otherEntryOfSameTerm(at: index)) }
+            difference = LogPosition(index: index, term: term)
+        }
+        if let difference, difference.term == term { return refuse(message, .otherEntryOfSameTerm(at: difference.index)) }
         if message.index < log.committed {
             if let index = conflictWithCommitted(message) {
                 refuse(message, .conflictWithCommitted(at: index, commit: log.committed))

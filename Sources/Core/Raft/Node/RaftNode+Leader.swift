@@ -141,10 +141,15 @@ extension RaftNode {
         let entries: [Entry] = isRepeatedProbe ? [] : shared.entries
         let last = LogIndex(previous.rawValue + UInt64(entries.count))
         let isNotice = !hasEntries && !membership[position].needsAppend && membership[position].state == .replicate
+        var detail: Message.Detail = isNotice ? .commitNotice : .none
+        if membership[position].needsChecksum, !isNotice {
+            detail = log.checksum(upTo: previous).map(Message.Detail.checksumOfPrevious) ?? .none
+            membership[position].needsChecksum = membership[position].state == .probe
+        }
         send(
             Message(
                 .append, to: membership[position].id, term: term, logTerm: previousTerm, index: previous, entries: entries,
-                commit: log.committed, detail: isNotice ? .commitNotice : .none))
+                commit: log.committed, detail: detail))
         membership[position].needsAppend = false
         membership[position].commitSent = log.committed
         switch membership[position].state {

@@ -65,6 +65,8 @@ package struct RaftNode: ~Copyable {
     var heldByAll = LogIndex.zero
     /// Counts the messages of leaders, so that the caller can tell how long there has been none.
     package internal(set) var leaderMessages: UInt64 = 0
+    /// The index at which this member's log differs from the log of a leader, and that leader's term (`RaftNode+LogMatching.swift`).
+    var difference: LogPosition?
     var succession: Succession?
     var contact = LeaderContact()
     /// Whether the leader before asked for this member's last election.

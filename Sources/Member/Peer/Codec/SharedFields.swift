@@ -6,7 +6,7 @@ import Raft
 /// | kind | logTerm | index | commit | reject | rejectHint |
 /// | --- | --- | --- | --- | --- | --- |
 /// | proposal, if fenced | term + 1 | the index that no fence may follow | | | |
-/// | append | | | | it is a commit notice | |
+/// | append | | | | it is a commit notice | the checksum of the preceding entry |
 /// | heartbeat | term, if a snapshot is needed | the last fence | | no answers arrive | what all members have |
 /// | heartbeatResponse | | priority | sync time in nanoseconds | the disk is nearly full | spare time in nanoseconds |
 /// | readIndex | | the sender's term | | | |
@@ -33,6 +33,7 @@ struct SharedFields {
         // releases do not look at that, but refuse a message whose `logTerm` is later than its `term`.
         case .fenced(let after): (logTerm, index) = (message.term.rawValue &+ 1, after.rawValue)
         case .commitNotice: reject = true
+        case .checksumOfPrevious(let checksum): rejectHint = checksum
         case .leaderReport(let report):
             (logTerm, index) = (report.lacksEntries ? message.term.rawValue : 0, report.lastFence.rawValue)
             (reject, rejectHint) = (report.missesAnswers, report.heldByAll.rawValue)
@@ -60,7 +61,10 @@ struct SharedFields {
             guard term != 0, logTerm &- 1 == term else { return nil }
             defer { (logTerm, index) = (0, 0) }
             return .fenced(after: LogIndex(index))
-        case .append: return exchange(&reject, with: false) && message.entries.isEmpty ? .commitNotice : nil
+        case .append:
+            let checksum: UInt64 = exchange(&rejectHint, with: 0)
+            if exchange(&reject, with: false), message.entries.isEmpty { return .commitNotice }
+            return checksum == 0 ? nil : .checksumOfPrevious(checksum)
         case .heartbeat:
             guard index != 0, logTerm <= term else { return nil }
             defer { (logTerm, index, reject, rejectHint) = (0, 0, false, 0) }

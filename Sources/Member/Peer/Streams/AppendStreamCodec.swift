@@ -16,9 +16,9 @@ package enum AppendStreamCodec {
 
         package init() {}
 
-        /// Whether `message` continues what was sent: type 1. That has no room for the mark of a commit notice.
+        /// Whether `message` continues what was sent: type 1. That has no room for a `Message.Detail`.
         package func continues(_ message: borrowing Message) -> Bool {
-            message.index == index && message.logTerm == term && message.logTerm == message.term && !message.isCommitNotice
+            message.index == index && message.logTerm == term && message.logTerm == message.term && !message.hasDetail
         }
 
         package mutating func encode(_ message: borrowing Message, into out: inout ByteBuffer) {

@@ -90,7 +90,31 @@ import Testing
         Example("a forced copy has a voter's address", serving).dialling(forced.with { $0.descent.forcedOnCopy = true }),
         Example("a learner was forced", MemberHistory.member(2, of: [2]).with { $0.learners = [MemberID(1)] }).dialling(forced),
         Example("an old image has grown", .member(1, of: [1, 4], leader: 4)).dialled(by: serving),
+        Example("an old image has grown beside its former learner", grownImage).dialled(by: serving),
+        Example("a former learner dials an old image that has grown", serving).dialling(grownImage),
     ]
+
+    static let grownImage = MemberHistory.member(1, of: [1, 4], leader: 4).with { $0.learners = [MemberID(2)] }
+    static let forks: [Example] = [
+        Example("the image is dialled", grownImage).dialled(by: serving),
+        Example("the image dials", grownImage).dialling(serving, at: 2, expected: 2),
+        Example("a new member of the image dials", grownImage.with { $0.id = MemberID(4) }).dialling(serving, at: 2, expected: nil),
+        Example("the other side has removed the image", grownImage).dialling(MemberHistory.member(2, of: [2, 3]).written(removing: [1]), at: 2, expected: 2),
+        Example("the image dials a learner of both sides", alone.with { $0.learners = [MemberID(2)] })
+            .dialling(MemberHistory.member(2, of: [1, 3, 5]).with { $0.learners = [$0.id] }, at: 2, expected: 2),
+    ]
+
+    @Test(arguments: forks) func `an old image and the cluster that continued stay apart after changes of their members`(example: Example) {
+        #expect(example.encounters[0].obstacle(for: example.standing.history) != nil)
+        #expect(example.evidence().rejections.isEmpty)
+    }
+
+    @Test func `a member that has missed a replacement and a promotion is only behind`() {
+        let behind = MemberHistory.member(2).with { $0.learners = [MemberID(4)] }
+        let ahead = MemberHistory.member(1, of: [1, 2, 4, 5], leader: 1).written(removing: [3])
+        #expect(Example("", behind).dialling(ahead).encounters[0].obstacle(for: behind) == nil)
+        #expect(Example("", ahead).dialling(behind, at: 2, expected: 2).encounters[0].obstacle(for: ahead) == nil)
+    }
 
     @Test(arguments: splitBrains) func `two sides in service keep serving, and report it once it lasts`(example: Example) {
         #expect(example.verdict == .goOn)

@@ -93,6 +93,51 @@ def test_a_permanent_fence_of_a_single_voter_ends_for_root_only(clusters, tmp_pa
     check_serve(others, b"grown")
 
 
+def test_a_kept_image_stays_apart_from_its_former_learner_after_it_has_grown(clusters, tmp_path):
+    cluster = clusters("ours", flags=LENIENT)
+    first, learner = cluster.members[0], cluster.join("ours", learner=True)
+    image = take_image(first, tmp_path / "image")
+    until(lambda: first.call("MemberPromote", ID=learner.id), cluster.tails)
+    others = [learner, cluster.join("ours")]
+    cluster.wait_health()
+    first.kill()
+    until(lambda: learner.put(b"k", b"discarded"), cluster.tails)
+    boot(first, image)
+    wait_fenced(first)
+    assert f"{learner.name} at" not in keep([first], "--dry-run")
+    assert "have different data" in keep([first, learner], "--yes", code=128)
+
+    kill(others)
+    keep([first], "--yes")
+    for _ in range(12):
+        until(lambda: first.put(b"k", b"kept"), first.log)
+    added = cluster.join("ours")
+    spawn(others)
+    wait_split_brain(first, learner)
+    check_serve([first, added], b"kept")
+    check_serve(others, b"discarded")
+
+
+def test_a_learner_with_newer_data_than_its_reverted_voter_exits_and_keeps_its_data(clusters, tmp_path):
+    cluster = clusters("ours", flags=LENIENT)
+    first, learner = cluster.members[0], cluster.join("ours", learner=True)
+    image = take_image(first, tmp_path / "image")
+    first.put(b"k", b"discarded")
+    until(lambda: learner.get(b"k", serializable=True), learner.log)
+    learner.stop()
+    boot(first, image)
+    for _ in range(12):
+        until(lambda: first.put(b"kept"), first.log)
+    learner.spawn()
+    assert learner.wait_exit() == 1
+    assert "as after a start from an old disk image" in learner.log()
+    assert first.get(b"k") is None
+    first.kill()
+    learner.spawn()
+    assert until(lambda: learner.get(b"k", serializable=True), learner.log) == b"discarded"
+    assert learner.get(b"kept", serializable=True) is None
+
+
 def test_a_waiting_member_is_kept_while_its_peer_runs(clusters):
     cluster = clusters("ours", flags=LENIENT)
     first, (second, third) = cluster.members[0], grow(cluster)

@@ -39,7 +39,7 @@ struct Dial {
     /// The two members cannot belong to the same history. A site takeover is excluded, because `TakeoverNews` handles it.
     var showsOtherHistory: Bool {
         guard !isAcrossTakeover else { return false }
-        return hasOtherOrigin || hasOtherDirectory || areStrangers || haveGrownApart || hasOldImage || answererIsOtherRecovery
+        return hasOtherOrigin || hasOtherDirectory || areStrangers || haveGrownApart || hasOldImage || haveForkedVoters || answererIsOtherRecovery
     }
 
     /// The caller has had a member at this address, or the answerer has never heard of the caller. Otherwise the two have merely been set up differently.
@@ -110,7 +110,15 @@ struct Dial {
     /// The origins and directories of the two members match, so only this condition keeps their logs from being mixed.
     var hasOldImage: Bool {
         guard !isAcrossTakeover, !hasOtherOrigin else { return false }
-        return answererIsOldImage || caller.hasMissedPromotion(in: answerer)
+        return answererIsOldImage || caller.hasMissedPromotion(in: answerer) || (hasSameDirectory && haveForkedVoters)
+    }
+
+    /// The two members have changed their voters in different ways since one of them went back to an old disk image.
+    var haveForkedVoters: Bool {
+        guard reachesTarget, !isAcrossTakeover, !hasOtherOrigin, !hasOtherDirectory, !answererIsOtherRecovery else { return false }
+        // The operator has ended the caller's side by removing its members.
+        let isRemovedByOwnVoter: Bool = saysRemoved && caller.voters.contains(target)
+        return !isRemovedByOwnVoter && caller.hasForked(from: answerer)
     }
 
     /// The caller has seen the answerer's data directory with later members.
@@ -124,6 +132,19 @@ struct Dial {
 
 /// A member that commits alone can miss a change only by going back to an earlier disk.
 extension MemberHistory {
+    /// Whether this member lacks a voter of the other member, and not because it is behind in the same history. Later changes of the members
+    /// do not end this for as long as each side has a quorum of its own.
+    package func hasForked(from other: MemberHistory) -> Bool {
+        guard view != .unknown, other.view != .unknown, lacksVoter(of: other) else { return false }
+        return other.lacksVoter(of: self) || (isOnlyVoter && other.leader != id)
+    }
+
+    /// This member has not applied the addition or the promotion of one of the other member's voters.
+    private func lacksVoter(of other: MemberHistory) -> Bool {
+        let mayBeDemoted: Bool = hasSites || other.hasSites
+        return hasNeverHeard(ofOneOf: other.voters) || (!mayBeDemoted && !learners.isDisjoint(with: other.voters))
+    }
+
     fileprivate func hasMissedPromotion(in other: MemberHistory) -> Bool {
         guard isOnlyVoter, other.view != .unknown, !hasSites, !other.hasSites else { return false }
         return !learners.isDisjoint(with: other.voters)

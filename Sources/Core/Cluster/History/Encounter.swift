@@ -36,7 +36,8 @@ package struct Encounter: Sendable, Equatable {
     /// Why the two members must not exchange Raft messages even if their origins and data directories match.
     package func obstacle(for own: MemberHistory) -> String? {
         if own.isForcing || peer.isForcing { return "one of the two members is checking whether it may force a new cluster" }
-        return dial(own).hasOldImage ? "one of the two members runs on an old copy of its data directory" : nil
+        let dial: Dial = dial(own)
+        return dial.hasOldImage || dial.haveForkedVoters ? "one of the two members runs on an old copy of its data directory" : nil
     }
 
     /// Whether the peer knows of a takeover that this member lacks. `TakeoverNews` needs its full state.

@@ -14,6 +14,7 @@ extension Replica {
         var response = Sitepb.SiteResponse()
         response.state = ownState
         response.fingerprint = ownHistory.fingerprint
+        response.history = ownHistory.report
         response.rivals = rivals
         response.text = status.isFenced ? "is fenced" : history.isDiverged ? "waits" : "is not fenced"
         response.done = !isStopped && rivals.allSatisfy { sites.memory.overruledRivals.contains($0.fingerprint) }

@@ -68,6 +68,11 @@ final class StreamReader: HTTP1ClientHandler, TimerHandler {
         timer = transport.loop.schedule(transport.loop.now + .milliseconds(1), self)
     }
 
+    func redial(because reason: String) {
+        guard isUp, let connection else { return }
+        giveUp(connection, "read", reason)
+    }
+
     func timerFired(_ tag: UInt64, now: Instant) { dial() }
 
     private func redialAfterFailure() {

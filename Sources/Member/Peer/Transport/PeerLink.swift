@@ -28,6 +28,8 @@ final class PeerLink {
     /// As far as its last dial has shown.
     var isGoMember = false
     var takesStreamedCalls: Bool = false
+    /// The last dials in both directions, if this member did not know its own members at the time.
+    var uncheckedEncounters: (asCaller: Encounter?, asAnswerer: Encounter?)
     /// When a database of it was refused, unless that is dealt with.
     var refusedAt: Instant?
 
@@ -66,6 +68,13 @@ final class PeerLink {
         snapshotSender?.stop()
         activeSince = nil
         metrics.unregister()
+    }
+
+    /// Closes the streams in both directions, so that both members check each other again.
+    func reconnect(because reason: String) {
+        for reader in readers { reader.redial(because: reason) }
+        messages.detach(reason: reason)
+        appends.detach(reason: reason)
     }
 
     // MARK: URLs

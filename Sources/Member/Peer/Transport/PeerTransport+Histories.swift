@@ -34,6 +34,7 @@ extension PeerTransport {
         encounter.address = urls.first?.text
         askIfNeeded(encounter, at: urls)
         encounter.peer = withDetails(peer)
+        if identity.history.view == .unknown { link(to: id)?.uncheckedEncounters.asAnswerer = encounter }
         // Behind a link that works in one direction, each message is a request.
         let isRoutine: Bool = request.method == "POST" && encounter.isRoutine(for: identity.history)
         if !isRoutine { delegate.met(encounter) }
@@ -54,8 +55,19 @@ extension PeerTransport {
         encounter.address = link.urlsInOrder.first?.text
         if !isAccepted { askIfNeeded(encounter, at: link.urlsInOrder) }
         encounter.peer = withDetails(peer)
+        if identity.history.view == .unknown { link.uncheckedEncounters.asCaller = encounter }
         delegate.met(encounter)
         return objection ?? encounter.obstacle(for: identity.history)
+    }
+
+    /// A member connects while it still replays its log, and streams stay open. So the dials of that time are checked when it knows its members.
+    func checkEarlyEncounters() {
+        let own: MemberHistory = identity.history
+        guard own.view != .unknown else { return }
+        for link in peers.values {
+            let (asCaller, asAnswerer): (Encounter?, Encounter?) = exchange(&link.uncheckedEncounters, with: (nil, nil))
+            if let obstacle = asCaller?.obstacle(for: own) ?? asAnswerer?.obstacle(for: own) { link.reconnect(because: obstacle) }
+        }
     }
 
     // MARK: Details

@@ -161,6 +161,7 @@ package final class PeerTransport: TimerHandler {
                 peer.start()
             }
         }
+        checkEarlyEncounters()
     }
 
     private func drop(_ id: MemberID) {

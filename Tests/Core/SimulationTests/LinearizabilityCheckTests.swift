@@ -44,6 +44,21 @@ struct LinearizabilityCheckTests {
         }
     }
 
+    @Test("A transaction that only compares is stale like any other read")
+    func staleComparison() {
+        var story = Story()
+        story.put("a", "1", answeredAt: 2)
+        story.put("a", "2", answeredAt: 3)
+        let stillMine = PB.Compare.with {
+            $0.key = Array("a".utf8)
+            $0.target = .value
+            $0.targetUnion = .value(Array("1".utf8))
+        }
+        let check = story.ask(.txn(.with { $0.compare = [stillMine] }))
+        story.answer(check, .txn(.with { ($0.header, $0.succeeded) = (Story.header(2), true) }))
+        #expect(story.violations == [.linearizability])
+    }
+
     @Test("Of two successive reads, the second must not be older, even if the write between them has no answer yet")
     func readsGoBack() {
         var story = Story()

@@ -178,9 +178,12 @@ package struct TxnPlan: ~Copyable {
         return true
     }
 
-    /// Of a read: all its ranges are serializable, so that it may be answered without a quorum.
+    /// Of a read: the client has allowed an answer without a quorum, by marking all its ranges as serializable. Comparisons alone allow
+    /// nothing. A nested transaction is linearizable in etcd, because etcd proposes it.
     package var isSerializable: Bool {
-        for operation in operations { if case .range(let range) = operation, !range.serializable { return false } }
-        return true
+        for operation in operations {
+            guard case .range(let range) = operation, range.serializable else { return false }
+        }
+        return !operations.isEmpty || compares.isEmpty
     }
 }

@@ -314,14 +314,15 @@ package final class Witness: WorldObserver {
         }
     }
 
+    /// The API promises linearizability unless the client gives it up, which it can do only in a range. Any part that does not give it up binds the whole.
     private func isSerializable(_ txn: Etcdserverpb.TxnRequest) -> Bool {
-        (txn.success + txn.failure).allSatisfy { operation in
-            switch operation.request {
-            case .requestRange(let range): range.serializable
-            case .requestTxn(let nested): isSerializable(nested)
-            case .requestPut, .requestDeleteRange, nil: false
-            }
+        let operations: [Etcdserverpb.RequestOp] = txn.success + txn.failure
+        let allowing: Int = operations.count { operation in
+            guard case .requestRange(let range) = operation.request else { return false }
+            return range.serializable
         }
+        let readsNoKey: Bool = operations.isEmpty && txn.compare.isEmpty
+        return readsNoKey || (allowing > 0 && allowing == operations.count)
     }
 
     /// The last operations, for reports.

@@ -114,7 +114,8 @@ extension Workload {
         var places = Array(0..<mix.keys)
         dice.shuffle(&places)
         if dice.happens(1, in: 6) {
-            txn.success = [rangeOperation(places[0])]
+            // Half of these reads only compare, as a client does that asks whether it still owns a key.
+            if places[0].isMultiple(of: 2) { txn.success = [rangeOperation(places[0])] }
             txn.failure = txn.success
             return txn
         }

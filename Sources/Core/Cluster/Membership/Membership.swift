@@ -37,6 +37,9 @@ package struct Membership: Sendable, Equatable {
         removed.insert(id)
     }
 
+    /// Drops a description that never belonged to this cluster. Unlike a removal, this does not reserve the ID.
+    package mutating func forget(_ id: MemberID) { members[id] = nil }
+
     package mutating func promote(_ id: MemberID) { members[id]?.isLearner = false }
 
     mutating func demote(_ id: MemberID) { members[id]?.isLearner = true }

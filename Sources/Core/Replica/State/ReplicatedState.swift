@@ -51,6 +51,8 @@ struct ReplicatedState: ~Copyable {
     private(set) var consistentIndex: LogIndex
     /// The membership as of `applied`, during a replay. Nil if it is unknown what it was at the log's beginning.
     private var replayedMembership: Membership?
+    /// Raft's configuration at the log's beginning.
+    private let baseConfiguration: ConfState
 
     /// What was written since the watches were last told.
     var changes = ChangeSet()
@@ -107,6 +109,7 @@ struct ReplicatedState: ~Copyable {
         applied = snapshot?.index ?? .zero
         appliedTerm = snapshot?.term ?? .zero
         self.consistentIndex = consistentIndex
+        baseConfiguration = snapshot?.configuration ?? ConfState()
         let text = snapshot?.data ?? Bytes()
         var tree = V2Store()
         if snapshot == nil || !text.isEmpty, let read = try? V2Store(snapshot: text.span) {
@@ -144,6 +147,7 @@ struct ReplicatedState: ~Copyable {
     private mutating func correctMembers() {
         guard let logged = replayedMembership else { return }
         let announced: Membership = Membership(clusterID: configuration.clusterID, v2Files: v2.files(below: "/0"))
+        dropMembers(outside: logged)
         for stored in membership.sorted {
             let id: MemberID = stored.id
             if membership.removed.contains(id) { membership.remove(id) }
@@ -154,6 +158,19 @@ struct ReplicatedState: ~Copyable {
             guard membership[id] != stored else { continue }
             membershipVersion += 1
             storeMember(id)
+        }
+    }
+
+    /// A restore or a forced start by etcd up to 3.5 leaves the rows of the earlier members in the database.
+    private mutating func dropMembers(outside logged: Membership) {
+        let base: ConfState = baseConfiguration
+        func isMember(_ id: MemberID) -> Bool { logged[id] != nil || base.contains(id) }
+        // The log of an `etcdutl backup` names no member until a cluster is forced on it.
+        guard isMember(configuration.memberID) else { return }
+        for id in membership.sorted.map(\.id) where !isMember(id) && !membership.removed.contains(id) {
+            membership.forget(id)
+            membershipVersion += 1
+            store.backend.delete(.members, key: Bytes(id.hex).span)
         }
     }
 

@@ -75,6 +75,9 @@ package struct AuthStore: Sendable {
         return rows
     }
 
+    /// There is no role, and no user except `root`.
+    package var hasOnlyRoot: Bool { roles.count == 0 && users.names.allSatisfy { $0 == Self.rootName } }
+
     /// Writes what etcd stores in every new database.
     package func completeRows(in backend: inout Backend) {
         guard backend.value(.auth, key: Self.revisionKey) == nil else { return }

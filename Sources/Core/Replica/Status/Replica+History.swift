@@ -18,7 +18,9 @@ extension Replica {
     var lacksData: Bool { isWithoutDatabase || isInstalling || state.membership[configuration.memberID] == nil }
 
     var isBlank: Bool {
-        guard state.store.currentRevision <= 1, !state.v2.isStored, !state.auth.isEnabled else { return false }
+        // A member with a root password adds root and enables authentication without any client.
+        let hasClientsUsers: Bool = state.auth.isEnabled && !(state.demandsLogin && state.auth.hasOnlyRoot)
+        guard state.store.currentRevision <= 1, !state.v2.isStored, !hasClientsUsers else { return false }
         return state.applied >= committedAtStart && !lacksData
     }
 

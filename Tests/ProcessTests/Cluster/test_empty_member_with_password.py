@@ -1,0 +1,40 @@
+"""A member that has lost its data is empty although it has enabled authentication, and only an administrator can let it serve."""
+
+import pytest
+
+from etcdtest import ctl, paths, utl
+from etcdtest.waiting import until
+from test_histories import grow
+from test_keep import keep
+from test_recoveries import LENIENT, kill
+
+ROOT = "--user=root:secret"
+
+
+def as_root(member, *words, code=0):
+    return utl.run(paths.ETCDCTL, "--endpoints", member.address, ROOT, "--command-timeout=60s", *words, code=code, env=ctl.environment())
+
+
+@pytest.fixture
+def wiped(clusters):
+    """The first member of a cluster with authentication is stopped and has lost its data. The second member runs."""
+    cluster = clusters("ours", flags=[*LENIENT, "--bcrypt-cost=4"])
+    first, (second, third) = cluster.members[0], grow(cluster)
+    first.put(b"k", b"v")
+    first.call("UserAdd", name="root", password="secret")
+    first.call("UserGrantRole", user="root", role="root")
+    first.call("AuthEnable")
+    as_root(second, "get", "k")
+    kill([first, third])
+    first.forget()
+    return first
+
+
+def test_a_root_password_does_not_hide_that_a_member_is_empty(wiped):
+    wiped.environment["ETCD_ROOT_PASSWORD"] = "secret"
+    wiped.spawn()
+    until(lambda: "this member is empty and serves no clients" in wiped.log(), wiped.log)
+    until(lambda: "is EMPTY" in keep([wiped], ROOT, "--dry-run"), wiped.log)
+    assert "began with other data" in as_root(wiped, "get", "k", code=1).stderr
+    keep([wiped], "--yes", code=1)
+    assert "keeps its data" in keep([wiped], ROOT, "--yes")

@@ -38,3 +38,14 @@ def test_a_root_password_does_not_hide_that_a_member_is_empty(wiped):
     assert "began with other data" in as_root(wiped, "get", "k", code=1).stderr
     keep([wiped], "--yes", code=1)
     assert "keeps its data" in keep([wiped], ROOT, "--yes")
+
+
+def test_an_empty_member_that_cannot_check_a_login_is_kept_only_with_its_data_directory(wiped):
+    wiped.spawn()
+    until(lambda: "is EMPTY" in keep([wiped], "--dry-run") and "serves no clients" in wiped.log(), wiped.log)
+    for flags in ([], [ROOT], [f"--data-dir={wiped.cluster.members[1].data}"]):
+        assert "--data-dir" in keep([wiped], "--yes", *flags, code=1)
+    assert "cannot be read" in keep([wiped], "--yes", f"--data-dir={wiped.directory}", code=128)
+    assert wiped.answer("Put", key=b"k").code == "UNAVAILABLE"
+    assert "keeps its data" in keep([wiped], "--yes", f"--data-dir={wiped.data}")
+    until(lambda: wiped.put(b"k"), wiped.log)

@@ -11,6 +11,7 @@ extension Evidence {
             rival.fingerprint = meeting.peer.fingerprint
             rival.address = meeting.encounter.address.map { String($0.prefix(200)) } ?? "member \(meeting.peer.id.hex)"
             rival.hasTakenOver = meeting.peer.hasTakenOver(from: own)
+            rival.requiresLogin = meeting.peer.requiresLogin
             return rival
         }
     }

@@ -16,6 +16,7 @@ extension MemberHistory {
         report.shutOut = shutOut.map(\.rawValue)
         report.view = view.rawValue
         report.blank = isBlank
+        report.requiresLogin = requiresLogin
         report.fenced = isFenced
         report.onlyVoter = isOnlyVoter
         report.hasSites = hasSites
@@ -41,6 +42,7 @@ extension MemberHistory {
         shutOut = Self.ids(report.shutOut)
         view = View(rawValue: report.view) ?? .unknown
         isBlank = report.blank
+        requiresLogin = report.requiresLogin
         isFenced = report.fenced
         isOnlyVoter = report.onlyVoter
         hasSites = report.hasSites

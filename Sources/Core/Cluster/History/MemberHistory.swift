@@ -46,6 +46,8 @@ package struct MemberHistory: Sendable, Equatable {
     package var hasSites: Bool = false
     /// It holds nothing that a client has written.
     package var isBlank: Bool = false
+    /// Authentication is enabled in its data. No rule reads this.
+    package var requiresLogin: Bool = false
     package var isFenced: Bool = false
     /// The member is starting, has lost its quorum, or belongs to a recovery that has acknowledged no write. An ordinary election does not set this.
     package var isNewcomer: Bool = false

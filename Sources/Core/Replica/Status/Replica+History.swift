@@ -38,6 +38,7 @@ extension Replica {
         own.removed = state.membership.removed.subtracting(sites.memory.provisionallyRemoved(configuration.origin))
         own.leader = raft.leader == .zero ? nil : raft.leader
         own.isBlank = isBlank
+        own.requiresLogin = state.auth.isEnabled
         own.isFenced = sites.status?.isFenced == true
         own.isNewcomer = !history.isInService
         if own.isNewcomer || own.leader == nil { own.lastWriteSeconds = history.lastWriteSeconds }

@@ -21,12 +21,21 @@ extension Replica {
         guard !response.done else { return response }
         try checkKeeping(against: rivals, evidence)
         guard !request.dryRun else { return response }
+        try checkAccess(of: request, against: rivals)
         sites.overrule(rivals, into: &effects)
         history.hasMetRecovery = false
         history.isOpen = true
         weighDisputes(into: &effects)
         response.done = true
         return response
+    }
+
+    /// A member that has lost its users cannot check a login. Any client could otherwise make it serve in place of a protected cluster.
+    private func checkAccess(of request: Sitepb.SiteRequest, against rivals: [Sitepb.Rival]) throws(CallError) {
+        let cannotCheckLogin: Bool = !state.auth.isEnabled && rivals.contains(where: \.requiresLogin)
+        guard cannotCheckLogin, request.directory != configuration.directory else { return }
+        let advice: String = "Run the command on this member's machine or in its container, and give the member's data directory in --data-dir"
+        throw .site("the other side requires a login, and this member has no users to check one. \(advice)", mayPass: false)
     }
 
     private func checkKeeping(against rivals: [Sitepb.Rival], _ evidence: Evidence) throws(CallError) {

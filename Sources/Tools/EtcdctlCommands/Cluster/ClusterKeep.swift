@@ -1,4 +1,5 @@
 import CommandLine
+import DataFiles
 import Doctor
 import EtcdBase
 import EtcdClientCore
@@ -15,10 +16,14 @@ struct ClusterKeep {
                 Overrules the decision that another history of the cluster takes precedence. Give a member of the side to keep in
                 --endpoints. The command also finds that side's other running members, shows what it will do, and asks for
                 confirmation. It needs no quorum, and changes no keys. With authentication enabled, it needs the role root.
+                If only the other side has authentication enabled, it needs the member's data directory instead.
                 Stop the other side first, or both sides will serve.
                 """,
             examples: "etcdctl --endpoints=10.0.0.2:2379 cluster keep",
-            flags: [.bool("yes", "y", "keep this side without asking"), .bool("dry-run", "only show what would be done")]
+            flags: [
+                .bool("yes", "y", "keep this side without asking"), .bool("dry-run", "only show what would be done"),
+                .string("data-dir", "the member's data directory, which replaces the login if the member has lost its users"),
+            ]
         ) { (invocation: Invocation) throws(ExitError) -> Void in
             guard invocation.arguments.isEmpty else { throw .arguments("this command takes no arguments; give the side to keep in --endpoints") }
             try ClusterKeep(client: try SiteClient(CommandContext(invocation))).run(invocation)
@@ -28,18 +33,35 @@ struct ClusterKeep {
     private let client: SiteClient
 
     private func run(_ invocation: Invocation) throws(ExitError) {
+        let directory: UInt64 = try Self.number(ofDirectory: invocation.text("data-dir"))
         let plan: KeepPlan = try makePlan()
         client.print(plan.text)
         try StandardStreams.checkOutput()
         guard !plan.changing.isEmpty else { return }
         if invocation.bool("dry-run") { return client.print("Dry run: nothing was changed.") }
         if !invocation.bool("yes") { try Terminal.confirm("Keep this side's data?", otherwise: "keep this side's data") }
+        var failures: [String] = []
         for member in plan.changing {
-            do throws(ClientError) { _ = try client.call(.siteKeep, .with { $0.member = member.state.id }, at: member.endpoint) } catch {
-                throw SiteClient.failure("\(member.label): \(SiteClient.text(error)). Run the command again to finish")
+            var request = Sitepb.SiteRequest()
+            request.member = member.state.id
+            request.directory = directory
+            do throws(ClientError) {
+                _ = try client.call(.siteKeep, request, at: member.endpoint)
+                client.print("\(member.label) keeps its data.")
+            } catch {
+                failures.append("\(member.label): \(SiteClient.text(error))")
             }
-            client.print("\(member.label) keeps its data.")
         }
+        guard failures.isEmpty else { throw SiteClient.failure("\(failures.joined(separator: "; ")). Run the command again to finish") }
+    }
+
+    /// Zero without a path.
+    private static func number(ofDirectory path: String) throws(ExitError) -> UInt64 {
+        guard !path.isEmpty else { return 0 }
+        guard let number = DataDirectory.incarnation(inMember: path + "/member") else {
+            throw .arguments("--data-dir is \(GoText.quote(path)), where member/incarnation cannot be read; check the path and its permissions")
+        }
+        return number
     }
 
     private func makePlan() throws(ExitError) -> KeepPlan {

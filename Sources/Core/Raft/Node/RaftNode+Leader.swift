@@ -86,6 +86,12 @@ extension RaftNode {
         send(Message(.heartbeat, to: membership[position].id, term: term, commit: commit, context: context, detail: .leaderReport(report)))
     }
 
+    /// Asks the member for a sign of life now, instead of at the next tick.
+    package mutating func sendHeartbeat(to member: MemberID) {
+        guard role == .leader, member != id, let position = membership.position(of: member) else { return }
+        sendHeartbeat(position, context: Bytes())
+    }
+
     // MARK: Sending entries
 
     /// Sends every follower what it may receive. Needed once per output, so that all proposals of a turn leave in one message.

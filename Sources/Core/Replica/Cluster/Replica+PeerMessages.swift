@@ -14,6 +14,7 @@ import StoreV2
 extension Replica {
     mutating func receive(_ messages: [Message], isConfirmed: Bool, into effects: inout Effects) {
         if sites.membershipVersion != state.membershipVersion { refreshSites(into: &effects) }
+        if isConfirmed, !monitors.promotions.underWay.isEmpty { monitors.promotions.noteAnswers(messages, now: now) }
         let removed = state.membership.removed
         for message in messages where removed.isEmpty || !removed.contains(message.from) {
             if message.term == Term(1), let note = message.siteNote {

@@ -7,7 +7,8 @@ import Raft
 import Storage
 
 /// A learner becomes a voter when it is asked for and `mayPromote` agrees: the leader knows of it, its log has 90 % of the
-/// leader's, and, with `--strict-reconfig-check`, enough voters have started for the new majority. Only the leader can judge that, so
+/// leader's, and, with `--strict-reconfig-check`, enough voters have started for the new majority. The learner must also answer the leader after the
+/// request has arrived, because a dead voter can cost the quorum. Only the leader can judge that, so
 /// that other members ask it. With `--learner-auto-promote` the leader does it by itself.
 extension Replica {
     mutating func memberPromote(_ request: Request, _ batch: RequestBatch) throws(CallError) {
@@ -40,6 +41,7 @@ extension Replica {
                 answerChange(promotion.waiter, added: nil, into: &effects)
             } else if promotion.waiter.deadline <= now {
                 monitors.promotions.underWay[number] = nil
+                guard promotion.waiter.ticket != 0 else { continue }
                 effects.responses[Int(promotion.waiter.loop)].fail(promotion.waiter.ticket, promotion.waiter.method, .timeout)
             } else if let attempt = promotion.nextAttempt, attempt <= now, !promotion.mayBeDone || state.appliedTerm == raft.term {
                 attemptPromotion(number, promotion, into: &effects)
@@ -49,8 +51,10 @@ extension Replica {
 
     private mutating func attemptPromotion(_ number: UInt64, _ promotion: PendingPromotions.Promotion, into effects: inout Effects) {
         if raft.isLeader {
+            monitors.promotions.underWay[number] = promote(promotion, into: &effects)
+        } else if promotion.waiter.ticket == 0 {
+            // The next leader decides about an automatic promotion anew.
             monitors.promotions.underWay[number] = nil
-            promote(promotion.member, promotion.waiter, into: &effects)
         } else if raft.leader != .zero {
             monitors.promotions.underWay[number]?.nextAttempt = nil
             monitors.calls.ask(
@@ -87,15 +91,31 @@ extension Replica {
 
     // MARK: On the leader
 
-    private mutating func promote(_ id: MemberID, _ waiter: WaitingClient, into effects: inout Effects) {
+    /// Returns the promotion if it has to wait for the learner's answer.
+    private mutating func promote(_ promotion: PendingPromotions.Promotion, into effects: inout Effects) -> PendingPromotions.Promotion? {
         precondition(raft.isLeader, "only the leader knows how far a learner is")
         do throws(MembershipError) {
-            try mayPromote(id)
-            propose(.promote(id), for: waiter)
+            try mayPromote(promotion.member)
+            let isLearner: Bool = raft.memberStatus(of: promotion.member)?.isLearner == true
+            if isLearner, promotion.signOfLife != .received { return try askForSignOfLife(promotion) }
+            propose(.promote(promotion.member), for: promotion.waiter)
         } catch {
-            counted.noteRefusedPromotion(error, waiter)
-            effects.refuseChange(waiter, error)
+            counted.noteRefusedPromotion(error, promotion.waiter)
+            effects.refuseChange(promotion.waiter, error)
         }
+        return nil
+    }
+
+    /// Any answer counts, also one to an earlier heartbeat, so a long round trip does not delay the promotion.
+    private mutating func askForSignOfLife(_ promotion: PendingPromotions.Promotion) throws(MembershipError) -> PendingPromotions.Promotion {
+        let isSilent: Bool = raft.memberStatus(of: promotion.member)?.silentTicks ?? 0 > configuration.electionTicks
+        let isGone: Bool = isSilent && monitors.connectedSince[promotion.member] == nil
+        guard promotion.signOfLife == .unasked, !isGone else { throw .learnerNotReady }
+        raft.sendHeartbeat(to: promotion.member)
+        var waiting: PendingPromotions.Promotion = promotion
+        waiting.signOfLife = .awaited
+        waiting.nextAttempt = now + configuration.patience
+        return waiting
     }
 
     private func mayPromote(_ id: MemberID) throws(MembershipError) {
@@ -129,7 +149,7 @@ extension Replica {
         }
         let match = leaderMatch
         guard let due = monitors.autoPromotion?.due(learners, leaderMatch: match, now: now), (try? mayPromote(due)) != nil else { return }
-        propose(.promote(due), for: noClient(.memberPromote))
+        beginPromotion(of: due, noClient(.memberPromote))
         monitors.autoPromotion?.forget()
     }
 
@@ -162,18 +182,33 @@ struct PendingPromotions {
         var mayBeDone = false
         /// When the leader is asked next. Nil while its answer is awaited.
         var nextAttempt: Instant?
+        /// Of the learner, if this member leads.
+        var signOfLife: SignOfLife = .unasked
     }
+
+    enum SignOfLife { case unasked, awaited, received }
 
     var underWay: [UInt64: Promotion] = [:]
     var next: UInt64 = 1
 
     static let retry = Interval.milliseconds(500)
 
+    /// The messages have come by streams that this member has opened, so nobody else can have sent them.
+    mutating func noteAnswers(_ messages: [Message], now: Instant) {
+        for (number, promotion) in underWay where promotion.signOfLife == .awaited {
+            let hasAnswered: Bool = messages.contains { $0.from == promotion.member && ($0.kind == .heartbeatResponse || $0.kind == .appendResponse) }
+            guard hasAnswered else { continue }
+            underWay[number]?.signOfLife = .received
+            underWay[number]?.nextAttempt = now
+        }
+    }
+
     /// Another member leads. As `ForwardedLeaseCalls.askAgain`.
     mutating func askAgain(now: Instant) {
         for (_, var promotion) in exchange(&underWay, with: [:]).ordered(by: { $0.key < $1.key }) {
             if promotion.nextAttempt == nil { promotion.mayBeDone = true }
             promotion.nextAttempt = now
+            promotion.signOfLife = .unasked
             underWay[next] = promotion
             next += 1
         }

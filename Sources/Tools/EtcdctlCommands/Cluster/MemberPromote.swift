@@ -6,7 +6,7 @@ enum MemberPromote {
     static var command: Command {
         Command(
             "promote <memberID>", "Give a learner its vote",
-            text: "The promotion is rejected until the learner has nearly all of the leader's log: try again later.",
+            text: "The promotion is rejected until the learner answers and has nearly all of the leader's log: try again later.",
             examples: "etcdctl member promote 8211f1d0f64f3269"
         ) { invocation throws(ExitError) in
             let context = CommandContext(invocation)

@@ -59,6 +59,7 @@ DIFFERENCES = {
     "a learner's refusals": Expected(
         "FailedPrecondition since 3.6", "UNAVAILABLE", "FAILED_PRECONDITION"),
     "what tools ask a learner": Expected("ours can be looked after like any member (etcd #18801, #21740)", "UNAVAILABLE", "OK"),
+    "a change of members at a learner": Expected("etcd refuses it; scripts choose our learner, because it lists the members", True, False),
     "a previous value that was compacted": Expected("etcd sends the event without it (etcd #10681)", "an event", "cancelled"),
     "a flag that agrees with its variable": Expected("etcdctl refuses every flag whose variable is set", 1, 0),
     "a harmless argument too many": Expected("etcdctl ignores it in silence", b"", b"Warning: "),

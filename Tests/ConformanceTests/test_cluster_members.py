@@ -162,9 +162,7 @@ def refusals_of_a_learner(both) -> None:
         ("Range", {"key": b"k1"}), ("Put", {"key": b"k1"}), ("DeleteRange", {"key": b"k1"}), ("Compact", {"revision": 5}),
         ("Txn", {"success": [ops.put(b"k1")]}), ("Txn", {"success": [ops.get(b"k1")]}), ("LeaseGrant", {"TTL": 100, "ID": 4}),
         ("Lock", {"name": b"n", "lease": 4}), ("Unlock", {"key": b"n/4"}), ("Campaign", {"name": b"n", "lease": 4}), ("Leader", {"name": b"n"}),
-        ("LeaseRevoke", {"ID": 4}), ("LeaseTimeToLive", {"ID": 4}), ("LeaseLeases", {}),
-        ("MemberAdd", {"peerURLs": [URL.format(1205)]}), ("MemberRemove", {"ID": 5}),
-        ("MemberUpdate", {"ID": 5, "peerURLs": [URL.format(1205)]}), ("MemberPromote", {"ID": 5}), ("Alarm", {"action": "DEACTIVATE"}),
+        ("LeaseRevoke", {"ID": 4}), ("LeaseTimeToLive", {"ID": 4}), ("LeaseLeases", {}), ("Alarm", {"action": "DEACTIVATE"}),
         ("Txn", {"success": [ops.get(b"k1", serializable=True)]}), ("MoveLeader", {"targetID": 5}), ("Downgrade", {"version": "3.4.0"}),
     ):
         answers = both.answers(method, at="m4", **fields)
@@ -178,6 +176,13 @@ def refusals_of_a_learner(both) -> None:
         ("Range", {"key": b"health"}), ("Check", {"service": ""}),
     ):
         both.same(f"{method} at a learner", tuple(a.code for a in both.answers(method, at="m4", **fields)), expected("what tools ask a learner"))
+    for method, fields in (
+        ("MemberAdd", {"peerURLs": ["no URL"]}), ("MemberRemove", {"ID": 5}), ("MemberUpdate", {"ID": 5, "peerURLs": [URL.format(1205)]}),
+        ("MemberPromote", {"ID": 5}),
+    ):
+        theirs, ours = both.answers(method, at="m4", **fields)
+        both.same(f"{method} at a learner", (theirs.details == refused, ours.details == refused), expected("a change of members at a learner"))
+        both.same(f"{method} at a learner and at a voter", ours.details, both.answers(method, at="m1", **fields)[1].details)
     both.call("Range", at="m4", key=b"k", range_end=b"l", serializable=True)
     both.call("Status", at="m4", ignore=IGNORED_IN_STATUS)
 

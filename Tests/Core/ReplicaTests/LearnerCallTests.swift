@@ -16,6 +16,24 @@ import Testing
         return (cluster, learner)
     }
 
+    @Test func `a learner passes changes of the members on to the leader, also its own promotion`() throws {
+        let (cluster, learner) = try clusterWithLearner()
+        cluster.connect()
+        let added = try #require(try cluster.add("http://another:2380", through: learner)?.member)
+        let update = Etcdserverpb.MemberUpdateRequest.with { ($0.id, $0.peerURLs) = (added.id, ["http://corrected:2380"]) }
+        #expect(cluster.refusal(learner, .memberUpdate, update) == nil)
+        #expect(cluster.remove(added.id, through: learner) == nil)
+        #expect(cluster.promote(learner.id.rawValue, through: learner) == nil)
+        #expect(cluster.wait { !learner.status.isLearner })
+    }
+
+    @Test func `a learner without a leader refuses a change, so that its client tries another member`() throws {
+        let (cluster, learner) = try clusterWithLearner()
+        cluster.cutOff = [learner.id]
+        try #require(cluster.wait { learner.status.leader == .zero })
+        #expect(cluster.promote(learner.id.rawValue, through: learner) == refused)
+    }
+
     @Test func `etcd 21740: a learner answers what tools ask, and refuses the work of applications`() throws {
         let (cluster, learner) = try clusterWithLearner()
         #expect(try cluster.call(learner, .range, range("health"), Etcdserverpb.RangeResponse.self) != nil)

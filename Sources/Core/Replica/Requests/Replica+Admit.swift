@@ -101,7 +101,8 @@ extension Replica {
             .peerHashKV, .peerDowngradeEnabled, .peerVersion, .v2, .v2Watch, .v2Statistics, .v2PasswordHash, .defragment, .hash, .hashKV,
             .siteState, .siteMove, .siteTakeOver, .siteLost, .siteRejoin, .siteKeep, .peerState:
             return
-        case .authenticate, .authStatus, .memberList: if followsLeader { return }
+        // A script that finds a working member with `member list` sends its change to the same member.
+        case .authenticate, .authStatus, .memberList, .memberAdd, .memberRemove, .memberUpdate, .memberPromote: if followsLeader { return }
         case .alarm:
             if followsLeader, try decoded(Etcdserverpb.AlarmRequest.self, batch.block.span.subscripted(request.range)).action == .get { return }
         case .range:
@@ -113,8 +114,7 @@ extension Replica {
             if range.rangeEnd.isEmpty, message.subscripted(range.key).array.elementsEqual("health".utf8) { return }
         case .children, .search, .top: if try UsageTracking.isSerializable(request, batch) { return }
         case .rangeStream, .put, .deleteRange, .txn, .compact, .leaseGrant, .leaseRevoke, .leaseTimeToLive, .leaseLeases, .leaseKeepAlive, .watch,
-            .moveLeader, .memberAdd, .memberRemove, .memberUpdate, .memberPromote,
-            .downgrade, .authEnable, .authDisable, .userAdd, .userGet, .userList, .userDelete,
+            .moveLeader, .downgrade, .authEnable, .authDisable, .userAdd, .userGet, .userList, .userDelete,
             .userChangePassword, .userGrantRole, .userRevokeRole, .roleAdd, .roleGet, .roleList, .roleDelete, .roleGrantPermission,
             .roleRevokePermission:
             break

@@ -19,6 +19,8 @@ enum PeerHeaders {
     // Our own extension: members send each other the numbers of their data directories. A member that lost its disk and returns under
     // its old id has forgotten its votes and its log, and is recognised by its new number. Go members ignore these fields.
     static let incarnationName = "X-Etcd-Swift-Incarnation"
+    /// `PeerIdentity.process`. Earlier releases do not send it.
+    static let processName: String = "X-Etcd-Swift-Process"
     static let refusedName = "X-Etcd-Swift-Refused"
     /// `Origin.text`.
     static let originName = "X-Etcd-Swift-Origin"
@@ -45,7 +47,7 @@ enum PeerHeaders {
         let lineage: Lineage = identity.history.lineage
         let takeover: String = "\(lineage.takeoverRevision) \(lineage.takenOverAt)"
         return incarnation(identity) + [(memberName, identity.memberID.hex), (takeoverName, takeover), (historyName, identity.report)]
-            + (identity.origin.map { [(originName, $0.text)] } ?? [])
+            + [(processName, Incarnations.hex16(identity.process))] + (identity.origin.map { [(originName, $0.text)] } ?? [])
     }
 
     /// Never empty, because a proxy between the members may drop such a field.

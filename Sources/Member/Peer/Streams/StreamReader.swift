@@ -23,6 +23,8 @@ final class StreamReader: HTTP1ClientHandler, TimerHandler {
     private(set) var isUp = false
     /// Where the peer is, as long as the stream is up.
     var peerAddress: String? { isUp ? connection?.serverAddress : nil }
+    /// The process that answers at the peer's address, as long as the stream is up. Nil if it does not identify itself.
+    var peerProcess: String? { isUp ? response?.header(PeerHeaders.processName.lowercased()) : nil }
     private var nextProbe = Instant(nanoseconds: .min)
     /// The present dial follows the loss of a stream at once, and so shows whether the peer's process has ended.
     private var isProbing = false

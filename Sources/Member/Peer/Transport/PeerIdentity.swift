@@ -1,5 +1,6 @@
 import Cluster
 import EtcdBase
+import EtcdPlatform
 import EtcdWire
 
 /// This member's identity, which the headers of every request to a peer carry.
@@ -12,6 +13,8 @@ package struct PeerIdentity: Sendable {
     package var peerURLs: [String]
     /// The number of this member's data directory, by which other members notice that it lost its disk; 0 is not sent.
     package var incarnation: UInt64
+    /// A random number that tells this process from another one that runs on a copy of the data directory.
+    let process: UInt64 = Entropy.number() | 1
     /// With which data this member's cluster began; nil as long as it does not know.
     package var origin: Origin?
     /// As the replica has told it last.

@@ -163,6 +163,13 @@ final class PeerLink {
         return PeerLink.host(present) == known && PeerLink.host(address) != known
     }
 
+    /// Whether another process than this one answers at the peer's address. After a restart that ends immediately, because the stream from the
+    /// former process is closed. If the peer's machine has failed, it ends when the stream has been silent.
+    func isAnswered(byOtherThan process: String?) -> Bool {
+        guard let process, isHeard, let answering = readers.first(where: { $0.kind == .message })?.peerProcess else { return false }
+        return answering != process
+    }
+
     /// An address without its port.
     private static func host(_ address: String) -> Substring { address[..<(address.lastIndex(of: ":") ?? address.endIndex)] }
 

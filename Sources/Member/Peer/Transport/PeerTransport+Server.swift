@@ -102,6 +102,9 @@ extension PeerTransport: HTTPService, HTTPUploadService, HTTPServerDelegate {
             return refuse(stream, 404, "error sender not found", headers)
         }
         guard request.header("x-raft-to") == identity.memberID.hex else { return refuse(stream, 412, "to field mismatch", headers) }
+        guard !peer.isAnswered(byOtherThan: request.header(PeerHeaders.processName.lowercased())) else {
+            return refuseSecondProcess(stream, of: from, headers)
+        }
         let writer: StreamWriter = kind == .append ? peer.appends : peer.messages
         if let present = writer.handle, let server {
             let (old, new) = (server.clientAddress(present).string, server.clientAddress(stream).string)
@@ -121,6 +124,17 @@ extension PeerTransport: HTTPService, HTTPUploadService, HTTPServerDelegate {
         peer.isGoMember = request.header(PeerHeaders.incarnationName.lowercased()) == nil
         peer.takesStreamedCalls = request.header(PeerHeaders.callsName.lowercased()) == "1"
         peer.isHeardOf()
+    }
+
+    private func refuseSecondProcess(_ stream: StreamHandle, of member: MemberID, _ headers: [(String, String)]) {
+        let reason: String =
+            "member \(member.hex) already runs in another process. If this process runs on a copy of that member's data directory, stop it, and "
+            + "add it as a new member"
+        if mayLog("copy \(member.hex)") {
+            let address: String = server?.clientAddress(stream).string ?? ""
+            logger.warn("refused a second process with a member's id", ["remote-peer-id": "\(member.hex)", "address": "\(address)"])
+        }
+        refuse(stream, 503, reason, headers)
     }
 
     // MARK: Pipeline

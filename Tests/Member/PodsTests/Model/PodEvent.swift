@@ -67,7 +67,8 @@ extension PodModel {
             guard world.pods[number].exists, !world.pods[number].isTerminating else { return }
             world.pods[number].process = PodWorld.Process()
             let rules = PodRulesWithoutAPI(
-                own: PodView(of: number, in: world).own, failure: .denied, wasWaiting: false, unansweredFor: .seconds(60), unchangedFor: .zero)
+                own: PodView(of: number, in: world).own, failure: .denied, wasWaiting: false, unansweredFor: .seconds(60), unchangedFor: .zero,
+                deniedFor: .seconds(60))
             if rules.startsMember { world.pods[number].process.start = .asConfigured }
         }
     }

@@ -61,6 +61,23 @@ import Testing
         #expect(try [1200, 1200, 1200, 1500, 3000].map(isStalled) == [true, true, false, false, true])
     }
 
+    @Test func `the limit shrinks in a quiet period, unless the disk is slow after each such period`() throws {
+        let cluster = try TestCluster()
+        let leader = cluster.elect()
+        let follower = cluster.followers[0]
+        func isStalled(afterQuietSeconds pause: Int64) throws -> Bool {
+            cluster.advance(.seconds(pause))
+            follower.stallLog()
+            try cluster.write(1, through: leader)
+            cluster.advance(.milliseconds(1200))
+            let isStalled = follower.status.isDiskStalled
+            follower.resumeLog(now: cluster.now)
+            cluster.settle()
+            return isStalled
+        }
+        #expect(try [0, 0, 0, 11, 11, 11].map(isStalled) == [true, true, false, true, false, false])
+    }
+
     @Test func `proxies are told to avoid a steadily slow disk if the other disks are fast`() throws {
         let cluster = try TestCluster()
         let leader = cluster.elect()

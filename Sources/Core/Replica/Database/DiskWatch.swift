@@ -16,6 +16,8 @@ struct DiskWatch {
     private var lastSyncTime: Interval = .zero
     /// The shorter of the last two syncs, so that a single stall does not raise it.
     private var usualSyncTime: Interval = .zero
+    /// From the beginning of the first to the end of the last of the latest syncs, if each took long enough to raise the limit.
+    private var slowPeriod: (start: Instant, end: Instant)?
     /// An uncommitted entry, and when this member got it.
     private var timedEntry: (index: LogIndex, since: Instant)?
     /// How long the cluster took to commit the last such entry.
@@ -34,16 +36,26 @@ struct DiskWatch {
         if hasSynced, let waitingSince {
             usualSyncTime = min(lastSyncTime, now - waitingSince)
             lastSyncTime = now - waitingSince
+            let isSlow: Bool = lastSyncTime.scaled(by: 3) > electionTimeout
+            slowPeriod = isSlow ? (slowPeriod?.start ?? waitingSince, now) : nil
         }
         if hasSynced || !isWaiting { endWait() }
         self.durable = durable
         guard isWaiting else { return }
+        if waitingSince == nil, isSlownessOutdated(now: now) { usualSyncTime = .zero }
         waitingSince = waitingSince ?? now
         if isBehind { behindSince = behindSince ?? now }
         isOverdue =
             hasBeenBehind(for: .nanoseconds(electionTimeout.nanoseconds / 10 * 7), now: now)
             || hasWaited(for: electionTimeout.scaled(by: 3), now: now)
         isStalled = isOverdue && hasWaited(for: min(usualSyncTime.scaled(by: 2), requestTimeout), now: now)
+    }
+
+    /// Slow syncs raise the limit for as long as they have lasted. So a short episode is soon forgotten, but a disk that is slow at each of its rare
+    /// writes is not reported again and again.
+    private func isSlownessOutdated(now: Instant) -> Bool {
+        guard let slowPeriod else { return false }
+        return now - slowPeriod.end > min(max(slowPeriod.end - slowPeriod.start, .seconds(10)), .seconds(300))
     }
 
     private mutating func endWait() {

@@ -9,9 +9,11 @@ import pytest
 from etcdtest import paths
 from etcdtest.rpc import Client
 from etcdtest.server import Server
+from etcdtest.users import READ, permission
 from etcdtest.utl import restore, save
 from etcdtest.waiting import PATIENCE, until
 from test_lasting_commands import running
+from test_user_changes import CHEAP, add_users, login
 
 PROGRAMS = {"ours": (paths.OURS, paths.OUR_UTL), "upstream": (paths.REFERENCE, paths.ETCDUTL)}
 BUMP = ("--bump-revision=1000", "--mark-compacted")
@@ -68,3 +70,28 @@ def test_a_restore_is_noticed_after_the_source_has_passed_the_mirrors_revision_a
         mirror.send_signal(signal.SIGCONT)
         assert mirror.wait(PATIENCE) == 1 and "--prune" in output.read_text(), output.read_text()
     assert destination.get(b"m/added") == b"only copy"
+
+
+def test_a_mirror_that_cannot_rule_out_a_restore_exits_instead_of_keeping_a_deleted_key(clusters, tmp_path):
+    source, destination, output = clusters("3.5.16", flags=[CHEAP]).any(), clusters("ours").any(), tmp_path / "output"
+    source.put(b"m/revoked", b"value")
+    add_users(source.client, permission(READ, b"m/", b"m0"))
+    source.call("AuthEnable")
+    with running([source], output, "--user=app:app", "make-mirror", "--prefix=m/", destination.address) as mirror:
+        until(lambda: destination.get(b"m/revoked"), output.read_text)
+        mirror.send_signal(signal.SIGSTOP)
+        source.kill()
+        source.start()
+        root = until(lambda: login(source.client, "root"), source.log)
+        source.call("DeleteRange", metadata=root, key=b"m/revoked")
+        revisions = [source.call("Put", metadata=root, key=b"other").header.revision for _ in range(2)]
+        source.call("Compact", metadata=root, revision=revisions[-1])
+        mirror.send_signal(signal.SIGCONT)
+        assert mirror.wait(PATIENCE) == 1 and "--prune" in output.read_text(), output.read_text()
+
+
+def test_a_source_without_a_quorum_ends_the_start(three, member, tmp_path):
+    for lost in three.members[1:]:
+        lost.kill()
+    with running(three.members[:1], tmp_path / "output", "--command-timeout=1s", "make-mirror", member.address) as mirror:
+        assert mirror.wait(PATIENCE) == 1

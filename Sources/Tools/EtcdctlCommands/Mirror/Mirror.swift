@@ -79,9 +79,10 @@ final class Mirror {
         guard !gone.isEmpty else { return }
         try checkForRestore()
         guard !history.lacksStatus else {
-            return MirrorEnd.say(
-                "the source no longer has \(KeyText.count(gone.count)), which the destination keeps: the source denies this user its status, so "
-                    + "a restore cannot be ruled out. To delete such keys, use --prune")
+            throw ExitError(
+                ExitError.Status.error,
+                "the source no longer has \(KeyText.count(gone.count)) that the mirror has copied. The source denies this user its status, so a "
+                    + "restore cannot be ruled out, and nothing was deleted. To delete such keys, start make-mirror with --prune")
         }
         try delete(where: gone.contains)
     }

@@ -59,7 +59,10 @@ struct SourceHistory {
 
     /// Nil if the source rejects the request. Some upstream releases allow it only for root.
     private static func status(of source: MirrorEnd) throws(ClientError) -> Etcdserverpb.StatusResponse? {
-        try source.ask { client throws(ClientError) -> Etcdserverpb.StatusResponse? in
+        // A member answers this without a quorum, so the answer does not show that the source works.
+        let wasKnown: Bool = source.isKnown
+        defer { source.isKnown = wasKnown }
+        return try source.ask { client throws(ClientError) -> Etcdserverpb.StatusResponse? in
             do throws(ClientError) {
                 return try client.call(.status, Etcdserverpb.StatusRequest(), returning: Etcdserverpb.StatusResponse.self)
             } catch {

@@ -44,7 +44,7 @@ class Deployment:
             identity, security = security.identity, None
             proxy_flags = [f"--cert-file={identity.certificate}", f"--key-file={identity.key}", f"--trusted-ca-file={authority.certificate}"]
             proxy_flags.append(flags[1])
-        self.server = stack.enter_context(Server(paths.OURS, flags=flags, security=security or False).start())
+        self.member = self.server = stack.enter_context(Server(paths.OURS, flags=flags, security=security or False).start())
         self.client = stack.enter_context(contextlib.closing(Client(self.server.address, credentials=security and security.credentials)))
         add_users(self.client, *(permission(READ, key) for key in (b"a", b"b", b"c")))
         if through == "proxy":
@@ -117,6 +117,32 @@ def test_watches_survive_when_authentication_is_enabled(deployment):
         deployment.expect(deployment.put(key))
     deployment.expect(secret, count=0)
     assert "progress notify" not in deployment.texts()[1]
+
+
+@pytest.mark.parametrize("credential", ["simple"])
+def test_upstreams_client_gets_no_response_without_events_if_it_can_resume(deployment):
+    deployment.watch(b"a")
+    deployment.change_after_compaction("Put", key=b"other")
+    deployment.expect(deployment.put(b"a"))
+    deployment.call("Put", key=b"other")
+    deployment.call("AuthEnable")
+    deployment.expect(deployment.put(b"a"))
+    assert "progress notify" not in deployment.texts()[0]
+
+
+def test_a_restart_behind_the_proxy_sends_upstreams_client_no_response_without_events(tmp_path):
+    with contextlib.ExitStack() as stack:
+        deployment = Deployment(stack, tmp_path, "simple", "proxy")
+        deployment.call("AuthEnable")
+        deployment.watch(b"a")
+        # A member that replays the login from its log would still know the token.
+        deployment.member.flags.append("--snapshot-count=1")
+        for _ in range(2):
+            deployment.member.stop()
+            deployment.member.start()
+        until(lambda: deployment.call("Put", key=b"other"), deployment.member.log)
+        deployment.expect(deployment.put(b"a"))
+        assert "progress notify" not in deployment.texts()[0]
 
 
 @pytest.mark.parametrize("credential", ["simple"])

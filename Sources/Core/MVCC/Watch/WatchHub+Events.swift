@@ -67,6 +67,7 @@ extension WatchHub {
     mutating func deliver(_ watcher: UInt32, _ set: EventSet, from first: Int, revision: Int64, into outputs: inout WatchOutputs) {
         let record = watchers[Int(watcher)]
         watchers[Int(watcher)].options.remove(.progressIsDue)
+        watchers[Int(watcher)].resumesAt = scratch.marks[set.firstMark + set.count - 1].main &+ 1
         let start = scratch.marks[first].offset
         let events = ByteRange(offset: start, count: set.end - start)
         let count = set.firstMark + set.count - first

@@ -43,14 +43,15 @@ extension WatchHub {
             remove(watcher)
             let unreceived: Int64 = max(firstUnreceived(by: record), 1)
             let head = WatchOutputs.Head(
-                watchID: record.id, revision: store.currentRevision, canceled: true, compactRevision: unreceived, cancelReason: reason)
+                watchID: record.id, revision: store.currentRevision, canceled: true, compactRevision: unreceived, cancelReason: reason,
+                lastCompaction: store.compactRevision)
             send(revoked.stream, head, into: &outputs)
         }
     }
 
-    /// Removes all watchers of a stream that is about to end. Each gets a progress notification instead of a cancellation. Otherwise its client would
-    /// resume it after its last event, and that revision may have been compacted.
-    package mutating func dismissWatchers(of id: WatchStreamID, into outputs: inout WatchOutputs) {
+    /// Removes all watchers of a stream that is about to end, without a cancellation. A watcher gets a progress notification if its client would
+    /// otherwise resume from a compacted revision. The others get none, because an application may expect an event in every response.
+    package mutating func dismissWatchers(of id: WatchStreamID, compactRevision: Int64, into outputs: inout WatchOutputs) {
         guard let stream = slot(id) else { return }
         while streams[Int(stream)].firstWatcher != Self.none {
             let watcher: UInt32 = streams[Int(stream)].firstWatcher
@@ -58,7 +59,7 @@ extension WatchHub {
             remove(watcher)
             let reached: Int64 = firstUnreceived(by: record) - 1
             let hasProgress: Bool = record.state != .compacted && reached > 0 && reached <= published
-            if hasProgress { send(stream, .init(watchID: record.id, revision: reached), into: &outputs) }
+            if hasProgress, record.resumesAt < compactRevision { send(stream, .init(watchID: record.id, revision: reached), into: &outputs) }
         }
     }
 

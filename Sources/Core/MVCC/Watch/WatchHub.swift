@@ -92,6 +92,8 @@ package struct WatchHub: ~Copyable {
         send(stream, .init(watchID: watchID, revision: store.currentRevision, created: true), into: &outputs)
         let next = request.startRevision == 0 ? store.currentRevision + 1 : request.startRevision
         let watcher = add(watchID, stream, bounds, WatcherOptions(request), next: next)
+        // etcd's Go client remembers the revision of the confirmation, not the next one.
+        if request.startRevision == 0 { watchers[Int(watcher)].resumesAt = store.currentRevision }
         if next < store.compactRevision { return cancelCompacted(watcher, store.compactRevision, into: &outputs) }
         if request.progressNotify { expectProgress(stream, now: now) }
         place(watcher)
@@ -99,7 +101,8 @@ package struct WatchHub: ~Copyable {
 
     /// Refuses a create request for `reason`, for example after a failed check of permissions.
     package mutating func refuse(_ id: WatchStreamID, _ reason: String, store: borrowing Store, into outputs: inout WatchOutputs) {
-        let head = WatchOutputs.Head(watchID: -1, revision: store.currentRevision, created: true, canceled: true, cancelReason: reason)
+        var head = WatchOutputs.Head(watchID: -1, revision: store.currentRevision, created: true, canceled: true, cancelReason: reason)
+        head.lastCompaction = store.compactRevision
         send(open(id), head, into: &outputs)
     }
 
@@ -207,7 +210,7 @@ package struct WatchHub: ~Copyable {
 
     private mutating func add(_ id: Int64, _ stream: UInt32, _ bounds: borrowing WatchBounds, _ options: WatcherOptions, next: Int64) -> UInt32 {
         let selector = unsafe selectors.acquire(bounds.key.span.bytes, end: bounds.end.span.bytes, kind: bounds.kind)
-        var record = Watcher(id: id, next: next, stream: stream, selector: selector, state: .unused, options: options)
+        var record = Watcher(id: id, next: next, resumesAt: next, stream: stream, selector: selector, state: .unused, options: options)
         record.nextInStream = streams[Int(stream)].firstWatcher
         let watcher: UInt32
         if let free = freeWatchers.popLast() {

@@ -5,6 +5,8 @@ struct Watcher {
     /// The watcher needs events from this revision on. Not updated while the watcher is live: then it has got all events up to
     /// `WatchHub.published`.
     var next: Int64
+    /// The revision at which a client would create the watch again: after its last event, or where the watch began.
+    var resumesAt: Int64
     var stream: UInt32
     var selector: UInt32
     var state: State

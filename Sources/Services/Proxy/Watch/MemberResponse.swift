@@ -9,6 +9,8 @@ struct MemberResponse {
     private(set) var isCanceled = false
     private(set) var compactRevision: Int64 = 0
     private(set) var cancelReason = ""
+    /// The member's compact revision. Only an etcd-swift member sends it, and only with a `cancelReason`.
+    private(set) var lastCompaction: Int64 = 0
     private(set) var events: EventRun?
 
     init(_ message: Bytes) throws(WireError) {
@@ -27,6 +29,7 @@ struct MemberResponse {
             case 4: isCanceled = try cursor.bool(span, tag)
             case 5: compactRevision = try cursor.int64(span, tag)
             case 6: cancelReason = try cursor.string(span, tag)
+            case 1000: lastCompaction = try cursor.int64(span, tag)
             case 11:
                 let revision = try Self.revision(of: try cursor.range(span, tag), in: span)
                 isAdjacent = isAdjacent && (marks.isEmpty || start == end)

@@ -34,6 +34,8 @@ final class SharedWatcher {
     var place = 0
     /// The first revision that it needs. A live watcher has got all events of its feed, also beyond this.
     var next: Int64 = 0
+    /// The revision at which its client would create the watch again: after its last event, or where the watch began.
+    var resumesAt: Int64 = 0
 
     init(_ id: Int64, _ client: WatchingClient, _ group: WatchGroup, _ request: borrowing Etcdserverpb.WatchCreateRequest, refusal: String?) {
         self.id = id

@@ -133,6 +133,7 @@ extension SharedWatches {
             return
         }
         watcher.next = watcher.start == 0 ? saturatingSum(header.revision, 1) : watcher.start
+        watcher.resumesAt = watcher.start == 0 ? header.revision : watcher.start
         watcherCount += 1
         attach(watcher)
         if watcher.next > saturatingSum(header.revision, 1) { client.link.aheadOfCluster[ObjectIdentifier(watcher)] = watcher }

@@ -35,6 +35,7 @@ extension SharedWatches {
     private mutating func send(_ batch: WatchFeed.Batch, to watcher: SharedWatcher) {
         guard let events = batch.events.suffix(from: watcher.next) else { return }
         let client = watcher.client
+        watcher.resumesAt = saturatingSum(events.last, 1)
         var bytes = 0
         if watcher.takesFragments, events.marks.count >= 2, events.bytes.count + 64 >= limits.fragmentBytes {
             let fragments = events.fragments(bytesMax: limits.fragmentBytes)

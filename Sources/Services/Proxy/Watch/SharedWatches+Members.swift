@@ -123,6 +123,7 @@ extension SharedWatches {
         guard let link = link(id), link.isOpen else { return true }
         guard let response = try? MemberResponse(message) else { return false }
         link.note(response.header)
+        if response.isCanceled, !response.cancelReason.isEmpty { link.lastCompaction = response.lastCompaction }
         guard !response.isCreated else { return created(response, link) }
         if response.watchID == -1, !response.isCanceled {
             progressed(link, response.header)

@@ -44,11 +44,11 @@ extension SharedWatches {
         }
     }
 
-    /// Ends a stream so that its client logs in again. Each watch first gets a progress notification, because the revision of its last event may have
-    /// been compacted.
+    /// Ends a stream so that its client logs in again. A watch first gets a progress notification if its client would otherwise resume from a
+    /// compacted revision.
     mutating func dismiss(_ client: WatchingClient, _ message: String) {
         let resumed: [SharedWatcher] = client.resumes ? client.watchers.values.filter { $0.feed != nil || client.revoked[$0.id] != nil } : []
-        for watcher in resumed.ordered(by: { $0.id < $1.id }) {
+        for watcher in resumed.ordered(by: { $0.id < $1.id }) where watcher.resumesAt < client.link.lastCompaction {
             var header: Etcdserverpb.ResponseHeader = client.link.header
             let delivered: Int64 = watcher.state == .live ? watcher.feed?.position ?? 0 : 0
             header.revision = max(watcher.next - 1, delivered)

@@ -3,6 +3,7 @@
 import pytest
 
 import following as do
+from etcdtest import paths, utl
 from etcdtest.certificates import Authority, Security
 from etcdtest.cluster import Member
 from etcdtest.server import free_port
@@ -65,6 +66,19 @@ def test_a_founder_joins_the_cluster_that_it_has_met(first, apart):
 
 
 # Members that join
+
+
+@pytest.mark.parametrize("is_name_taken", [False, True])
+def test_an_added_member_with_an_outdated_list_gets_the_flags_that_work(first, is_name_taken):
+    member = newcomer(first)
+    member.name = first.name if is_name_taken else member.name
+    command = ["--endpoints", first.address, "member", "add", member.name, "--learner", f"--peer-urls={member.peer_url}"]
+    added = utl.run(paths.ETCDCTL, *command)
+    assert ("already has the name" in added.stderr) == is_name_taken
+    printed = part(added.stdout, r'ETCD_INITIAL_CLUSTER="(.*)"')
+    member.flags += ["--initial-cluster", printed if is_name_taken else f"{printed},gone=http://127.0.0.1:{free_port()}"]
+    member.flags += part(do.refusal(member, "This member was added"), r"start it with (.*)").split()
+    member.start()
 
 
 def test_a_member_with_wrong_flags_is_led_into_its_cluster(first):

@@ -28,7 +28,7 @@ struct JoinDecision<Peers: RemotePeers> {
         let cluster: RemoteCluster
         do throws(StartError) {
             cluster = try RemoteCluster.fetch(
-                from: local.otherURLs, expecting: local.members.count, through: peers, timeout: timeout, logger: logger)
+                from: urlsToAsk(local), expecting: local.members.count, through: peers, timeout: timeout, logger: logger)
         } catch {
             throw StartError("cannot fetch cluster info from peer urls: \(error.description)")
         }
@@ -38,6 +38,13 @@ struct JoinDecision<Peers: RemotePeers> {
         }
         try check(cluster, besides: me.id)
         return Place(me: me, clusterID: cluster.id, members: cluster.members)
+    }
+
+    /// If another member has this member's name, the list has that member's address under the same name.
+    private func urlsToAsk(_ local: InitialCluster) -> [String] {
+        let advertised: [String] = flags.advertisePeerURLs.map(\.text)
+        let hasOwnAddress: Bool = local.me.peerURLs.contains(where: advertised.contains)
+        return local.otherURLs + local.me.peerURLs.filter { hasOwnAddress && !advertised.contains($0) }
     }
 
     /// Whether a member of this release may join, which is `me` if it is listed already.
@@ -51,11 +58,12 @@ struct JoinDecision<Peers: RemotePeers> {
     /// Equal texts are paired first. What a name resolves to may be outdated, and is then often the address of another member.
     private func match(_ local: InitialCluster, with cluster: RemoteCluster) throws(StartError) -> ClusterMember {
         let listed = cluster.members.map { "\($0.id.hex) \($0.peerURLs.joined(separator: ","))" }.joined(separator: "; ")
+        let correction: String = correction(for: cluster)
         guard cluster.members.count == local.members.count else {
+            let advice: String = correction.isEmpty ? "; add this member first (etcdctl member add) and use the --initial-cluster that it prints" : correction
             throw StartError(
                 "error validating peerURLs: member count is unequal: --initial-cluster has \(local.members.count) members, the cluster "
-                    + "\(cluster.id.hex) has \(cluster.members.count) (\(listed)); add this member first (etcdctl member add) and use the "
-                    + "--initial-cluster that it prints")
+                    + "\(cluster.id.hex) has \(cluster.members.count) (\(listed))\(advice)")
         }
         var rest = local.members
         var me: ClusterMember?
@@ -78,7 +86,7 @@ struct JoinDecision<Peers: RemotePeers> {
                 throw StartError(
                     "error validating peerURLs: PeerURLs: no match found for existing member (\(existing.id.hex), "
                         + "[\(existing.peerURLs.joined(separator: " "))]), last resolver error (\(reason)); --initial-cluster must have the "
-                        + "same peer URLs as the cluster (\(listed))")
+                        + "same peer URLs as the cluster (\(listed))\(correction)")
             }
             let candidate = rest.remove(at: position)
             guard candidate.name == flags.name else { continue }
@@ -92,6 +100,22 @@ struct JoinDecision<Peers: RemotePeers> {
         }
         guard let me else { preconditionFailure("equal numbers of members were paired") }
         return me
+    }
+
+    /// The flags with which this member can join, if the cluster has added it. Otherwise empty.
+    private func correction(for cluster: RemoteCluster) -> String {
+        let own: [String] = flags.advertisePeerURLs.map(\.text).ordered()
+        guard let me = cluster.members.first(where: { !$0.isStarted && urls($0.peerURLs).map(\.text).ordered() == own }) else { return "" }
+        let isNameTaken: Bool = cluster.members.contains { $0.name == flags.name }
+        let ownName: String = isNameTaken ? "\(flags.name)-\(me.id.hex.prefix(4))" : flags.name
+        let entries: [String] = cluster.members.flatMap { member in
+            let isNameUnique: Bool = !member.name.isEmpty && cluster.members.count(where: { $0.name == member.name }) == 1
+            let name: String = member.id == me.id ? ownName : isNameUnique ? member.name : member.id.hex
+            return member.peerURLs.map { "\(name)=\($0)" }
+        }
+        let cause: String = isNameTaken ? "another member has its name" : "its list of the members is out of date"
+        let naming: String = isNameTaken ? "--name=\(ownName) " : ""
+        return ". This member was added, but \(cause): start it with \(naming)--initial-cluster=\(entries.joined(separator: ","))"
     }
 
     private func urls(_ texts: [String]) -> [TransportURL] { texts.compactMap { try? TransportURL($0) } }

@@ -27,6 +27,7 @@ enum MemberAdd {
             let id = response.member?.id ?? 0
             let added = response.member?.isLearner == true && OutputVersion.current >= .v36 ? "added as learner to" : "added to"
             try context.output.print(response, simple: { MemberCommand.sentence(id, added, response.header) })
+            if let namesake = response.members.first(where: { $0.name == name && $0.id != id }) { warn(of: namesake, added: id) }
             guard context.output.format == .simple else { return }
             Terminal.print(environment(name, id, context.text("peer-urls"), response.members))
         }
@@ -39,6 +40,15 @@ enum MemberAdd {
             throw .arguments("too many arguments" + meant.joined())
         }
         return name
+    }
+
+    /// The cluster does not store the name before the new member starts, so it cannot refuse the name.
+    private static func warn(of namesake: Etcdserverpb.Member, added id: UInt64) {
+        let other: String = GoText.hex(namesake.id)
+        Terminal.error(
+            "Warning: member \(other) already has the name \(GoText.quote(namesake.name)), so the new member cannot start with that name. Give "
+                + "it another name in ETCD_NAME and in its own entry of ETCD_INITIAL_CLUSTER. If it replaces that member, run etcdctl member remove "
+                + "\(other), and leave that member out of ETCD_INITIAL_CLUSTER. The new member has the ID \(GoText.hex(id)).\n")
     }
 
     /// The settings with which the new member must be started.

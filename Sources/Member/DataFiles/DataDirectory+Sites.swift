@@ -7,7 +7,7 @@ import Storage
 extension DataDirectory {
     package var siteMemoryFile: String { Self.siteMemoryFile(inMember: member) }
     package static func siteMemoryFile(inMember member: String) -> String { member + "/takeovers" }
-    /// A fenced member's copy beside a log in another place. From that log alone it could rebuild its history.
+    /// A fenced member's copy beside the log, which may be moved or kept without the folder `member`.
     private var fenceFile: String { log + "/fenced" }
 
     /// Empty if there is no file. Nil if it is damaged.
@@ -38,7 +38,7 @@ extension DataDirectory {
         let content: Bytes = memory.encoded()
         try Files.replace(siteMemoryFile, with: Bytes(Self.sealed(content.span.array)))
         let isFenced: Bool = !memory.fencedBecause.isEmpty || memory.supersededAt != 0
-        guard isFenced, log != member + "/wal" else { return try Files.removeTree(fenceFile) }
+        guard isFenced else { return try Files.removeTree(fenceFile) }
         try Files.replace(fenceFile, with: Bytes(Self.sealed(content.span.array)))
     }
 

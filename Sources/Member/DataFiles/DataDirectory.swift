@@ -19,8 +19,8 @@ package struct DataDirectory: Sendable {
     package var snapshots: SnapFiles { SnapFiles(snap) }
 
     /// A random number that identifies this data directory, drawn when it was created. Other members recognise by it a member
-    /// that returns under its old name without its data.
-    package let incarnation: UInt64
+    /// that returns under its old name without its data. It belongs to the log (`DataDirectory+Incarnation.swift`).
+    package internal(set) var incarnation: UInt64
 
     /// No member has opened the directory before. It was empty, or another program has written it.
     package private(set) var isFirstUse: Bool = false
@@ -69,10 +69,10 @@ package struct DataDirectory: Sendable {
         }
         let lock = try takeLock(member + "/layout")
         let dedicated = trimmed(log ?? "")
+        let logDirectory: String = dedicated.isEmpty ? member + "/wal" : dedicated
+        try inDirectory { () throws(FileError) in try adoptIncarnation(ofLog: logDirectory, inMember: member) }
         let isFirstUse: Bool = Files.stamp(member + "/incarnation") == nil
-        var opened = DataDirectory(
-            path: path, log: dedicated.isEmpty ? member + "/wal" : dedicated, incarnation: try takeIncarnation(member + "/incarnation"),
-            lock: lock)
+        var opened = DataDirectory(path: path, log: logDirectory, incarnation: try takeIncarnation(member + "/incarnation"), lock: lock)
         opened.otherFile = otherFile
         opened.isFirstUse = isFirstUse
         try opened.checkContent()

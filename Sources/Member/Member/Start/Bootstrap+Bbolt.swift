@@ -12,7 +12,7 @@ import Storage
 extension Bootstrap {
     /// The compat image keeps the file in a new or restored directory. The purpose is stored immediately, in case this start fails.
     func applyImageDefaultForBbolt(_ directory: DataDirectory, hasLog: Bool) throws(FileError) {
-        let isNew: Bool = !hasLog || directory.isFirstUse
+        let isNew: Bool = hasLog ? directory.isFirstUse : !directory.hasDatabase
         guard flags.isInCompatImage, flags.keepsBbolt == nil, isNew, Files.stamp(directory.keepBboltFile) == nil else { return }
         let isFromUpstream: Bool = Files.stamp(directory.goDatabase) != nil && directory.checkpointMark == nil
         try directory.store(isFromUpstream ? .rollback : .fileOnly)

@@ -43,7 +43,7 @@ struct Bootstrap<Peers: RemotePeers> {
     }
 
     private func open(now: Instant) throws(StartError) -> Bootstrapped {
-        let directory: DataDirectory
+        var directory: DataDirectory
         let besides = flags.log.outputs + [flags.auditLog ?? ""]
         do throws(DataDirectoryError) { directory = try .open(flags.dataDirectory, log: flags.walDirectory, besides: besides) } catch {
             throw StartError("\(error)")
@@ -55,9 +55,14 @@ struct Bootstrap<Peers: RemotePeers> {
         warnOfNetworkFileSystems(directory)
         let walDirectory = flags.walDirectory ?? directory.log
         do {
+            if try directory.hasRestoreInPlaceOfEarlierLog() {
+                logger.warn("the files of a restore have replaced this member's earlier log and database", ["data-dir": .string(directory.path)])
+                try directory.forgetEarlierLog()
+            }
             let memory: Sitepb.Memory = try siteMemory(directory)
             if memory.rejoinSeconds != 0 { return try rejoin(memory, directory, walDirectory, now: now) }
             let hasLog: Bool = try WALReader.exists(walDirectory)
+            if !hasLog { try putAsideDatabaseIfWiped(directory) }
             try applyImageDefaultForBbolt(directory, hasLog: hasLog)
             if hasLog {
                 return try questioningForce(memory, directory, walDirectory).restart(directory, walDirectory, now: now)
@@ -100,9 +105,11 @@ struct Bootstrap<Peers: RemotePeers> {
     // MARK: A new member
 
     private func begin(_ directory: DataDirectory, _ walDirectory: String, now: Instant) throws -> Bootstrapped {
+        var directory: DataDirectory = directory
         for name in ["lmdb", "db"] where try Files.kind("\(directory.snap)/\(name)") != nil {
             throw StartError(
                 "there is a database \(directory.snap)/\(name), but no log in \(walDirectory): the log was lost or moved, and nothing was changed. "
+                    + "If you meant to wipe this member, remove that file too. "
                     + "Check --wal-dir, or put the log back. Without it, etcdutl snapshot restore --skip-hash-check makes a new cluster of that "
                     + "database. \(Advice.replaceMember)")
         }
@@ -130,6 +137,7 @@ struct Bootstrap<Peers: RemotePeers> {
                     + "new one", ["reason": .string(reason)])
         }
         let log = cluster.log
+        try directory.forgetEarlierLog()
         let wal = try WALWriter.create(
             walDirectory, metadata: WALMetadata(memberID: cluster.me.id, clusterID: cluster.id), entries: log.entries, state: log.state,
             unsafeNoSync: flags.unsafeNoFsync)
@@ -193,8 +201,8 @@ struct Bootstrap<Peers: RemotePeers> {
         as place: JoinDecision<Peers>.Place, _ directory: DataDirectory, _ walDirectory: String, now: Instant
     ) throws -> Bootstrapped {
         try inheritRollback(from: place.members, directory)
-        // What is left of an earlier member says nothing about this one.
-        if try Files.kind(directory.originFile) != nil { try Files.remove(directory.originFile) }
+        var directory: DataDirectory = directory
+        try directory.forgetEarlierLog()
         let wal = try WALWriter.create(
             walDirectory, metadata: WALMetadata(memberID: place.me.id, clusterID: place.clusterID), unsafeNoSync: flags.unsafeNoFsync)
         logger.info(
@@ -342,7 +350,10 @@ struct Bootstrap<Peers: RemotePeers> {
             places: .init(database: directory.snap, log: walDirectory), wallMilliseconds: Clock.wallNanoseconds / 1_000_000,
             random: RandomSource(seed: Entropy.number()), now: now)
         let bbolt: KeptBbolt? = try keepOrDropBbolt(directory, recovered.writer)
-        do throws(FileError) { try wal.keepSyncedEnd() } catch {
+        do throws(FileError) {
+            try wal.keepSyncedEnd()
+            try directory.storeIncarnationBesideLog()
+        } catch {
             // A member must start on a full disk, and on a file system that cannot map files.
             guard error.code != EIO else { throw error }
             logger.warn(

@@ -60,7 +60,9 @@ extension DataReplacement {
     private static func copyTree(_ source: String, to target: String, without: Set<String> = []) throws(FileError) {
         guard try Files.kind(source) == .directory else { return try Files.copy(source, to: target) }
         try Files.makeDirectory(target)
-        for name in try Files.list(source) where !without.contains(name) { try copyTree("\(source)/\(name)", to: "\(target)/\(name)") }
+        for name in try Files.list(source) where !without.contains(name) {
+            try copyTree("\(source)/\(name)", to: "\(target)/\(name)", without: without)
+        }
         try Files.syncDirectory(target)
     }
 

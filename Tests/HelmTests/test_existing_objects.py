@@ -26,6 +26,23 @@ def test_without_the_role_a_drawn_password_stays_until_another_is_given():
     assert over(installed, {"auth.rbac.rootPassword": "abc"}).one("Secret")["data"] == {"etcd-root-password": "YWJj"}
 
 
+def test_only_the_secret_depends_on_the_password():
+    def public(password):
+        return [one for one in render({"auth.rbac.rootPassword": password, "backup.enabled": True}) if one["kind"] != "Secret"]
+
+    assert public("one") == public("another")
+
+
+def test_the_pods_are_replaced_only_when_the_password_changes():
+    def template(objects, password):
+        return over(objects, {"auth.rbac.rootPassword": password}).one("StatefulSet")["spec"]["template"]
+
+    secret = render({"auth.rbac.rootPassword": "old"}).one("Secret")
+    secret["metadata"]["annotations"]["etcd-swift/password-revision"] = "7"
+    assert {"name": "POD_PASSWORD_REVISION", "value": "7"} in template([secret], "old")["spec"]["containers"][0]["env"]
+    assert template([secret], "new") != template([secret], "old")
+
+
 def test_no_password_is_drawn_for_data_that_has_one():
     with pytest.raises(Refused, match="keeps its root password"):
         over([claim("data-etcd-0"), RECORD])

@@ -6,7 +6,8 @@ import EtcdPlatform
 
 /// The settings of a backup and of its storage, from flags and environment variables.
 struct BackupSettings: Sendable {
-    var client: ClientConfiguration
+    private let firstClient: ClientConfiguration
+    private let passwordFile: String
     var storage: StorageSettings
     var interval: Interval
     var retention: Retention
@@ -26,7 +27,7 @@ struct BackupSettings: Sendable {
             CommandFlag("key", nil, .string, "", "private key of --cert"),
             CommandFlag("user", nil, .string, "", "log in to --endpoints as this user, who needs the right to take snapshots"),
             CommandFlag("password", nil, .string, "", "password of --user"),
-            CommandFlag("password-file", nil, .string, "", "file that holds the password of --user"),
+            CommandFlag("password-file", nil, .string, "", "file that holds the password of --user; it is read again for each login"),
             CommandFlag("interval", nil, .duration, "1h", "interval between backups"),
             CommandFlag(
                 "keep-hourly", nil, .uint, "24", "number of hourly backups to keep: the newest from each of the latest hours that have a backup"),
@@ -47,6 +48,15 @@ struct BackupSettings: Sendable {
             CommandFlag("once", nil, .bool, "false", "make one backup and exit, for cron; this mode serves nothing over HTTP"),
             CommandFlag("log-level", nil, .string, "info", "debug, info, warn or error"),
         ]
+
+    /// With the password that `--password-file` has now, because Kubernetes replaces that file when its Secret changes.
+    var client: ClientConfiguration {
+        var client: ClientConfiguration = firstClient
+        let isRegularFile: Bool = !passwordFile.isEmpty && (try? Files.kind(passwordFile)) == .file
+        let password: String? = isRegularFile ? try? Files.read(passwordFile, bytesMax: 1 << 16).string.firstLine : nil
+        if let password, !password.isEmpty { client.password = password }
+        return client
+    }
 
     /// `ETCD_BACKUP_KEEP_DAILY` for `--keep-daily`.
     static func variable(_ flag: String) -> String { "ETCD_BACKUP_" + flag.replacing("-", with: "_").uppercased() }
@@ -69,7 +79,8 @@ struct BackupSettings: Sendable {
     init(_ given: CommandFlags, environment: [(name: String, value: String)]) throws(UsageError) {
         let flags = try Self.completed(given, Self.flags, environment)
         storage = try StorageSettings(flags, environment: environment)
-        client = try Self.client(flags)
+        firstClient = try Self.client(flags)
+        passwordFile = flags.text("password-file")
         interval = flags.duration("interval")
         guard interval >= .seconds(10) else { throw Self.mistake("interval", flags.text("interval"), "must be at least 10s") }
         func count(_ name: String) -> Int { Int(clamping: flags.uint(name)) }

@@ -67,6 +67,7 @@ def test_a_given_password_also_works_when_helm_cannot_read_the_secret(etcd):
         etcd.connect()
         etcd.settle()
     assert etcd.client.post("auth/authenticate", {"name": "root", "password": "chosen"})["token"]
+    etcd.until(lambda: etcd.kubectl("exec", "etcd-0", "--", "etcdctl", "put", "a", "b"), "the pod can log in")
 
 
 def test_root_gets_a_second_given_password_and_the_first_again_after_a_rollback(etcd):

@@ -85,4 +85,14 @@ struct PodStopTests {
         scene.state.pods[1]?.isReady = false
         #expect(PodRules(set: scene.state, own: own).objectionToReadiness == nil)
     }
+
+    @Test func `containers restart for a new password one at a time, and not during an update`() {
+        var scene = PodScene(serving: 3)
+        for number in 0..<3 { scene.pods[number]?.hasOutdatedPassword = true }
+        scene.state.pods[2]?.isOutdated = true
+        #expect(scene.step(0) == .nothing)
+        scene.state.pods[2]?.isOutdated = false
+        #expect(scene.step(1) == .stop)
+        #expect(scene.step(0) == .nothing)
+    }
 }

@@ -14,17 +14,30 @@
 {{- dict "secretKeyRef" (dict "name" $name "key" (.Values.auth.rbac.existingSecretPasswordKey | default "etcd-root-password")) | toJson }}
 {{- end }}
 
+{{/*
+The release's revision at which auth.rbac.rootPassword got its value. In a pod's specification it restarts the pod when the password changes, and tells
+nothing about the password. Under `helm template` it is always 1, and the pods notice a new password in the Secret themselves.
+*/}}
+{{- define "etcd-swift.passwordRevision" -}}
+{{- $present := lookup "v1" "Secret" .Release.Namespace (include "etcd-swift.fullname" .) }}
+{{- $isUnchanged := eq (dig "data" "etcd-root-password" "" $present) (b64enc .Values.auth.rbac.rootPassword) }}
+{{- $isUnchanged | ternary (dig "metadata" "annotations" "etcd-swift/password-revision" "1" $present) (toString .Release.Revision) }}
+{{- end }}
+
 {{/* The variables with which a program reaches the members as a client. Takes the chart's context and the variables' prefix. */}}
 {{- define "etcd-swift.clientEnv" -}}
 {{- $ := first . }}
 {{- $prefix := last . }}
 {{- if $.Values.auth.rbac.create }}
-{{- with $.Values.auth.rbac.rootPassword }}
-{{- /* Restarts the pod when the password changes. It is too short to confirm a guess of the password. */}}
-- {name: POD_PASSWORD_CHECKSUM, value: {{ sha256sum . | trunc 4 | quote }}}
+{{- if $.Values.auth.rbac.rootPassword }}
+- {name: POD_PASSWORD_REVISION, value: {{ include "etcd-swift.passwordRevision" $ | quote }}}
 {{- end }}
 - {name: {{ $prefix }}_USER, value: root}
+{{- if and $.Values.auth.rbac.rootPassword (eq $prefix "ETCD_BACKUP") }}
+- {name: ETCD_BACKUP_PASSWORD_FILE, value: /etc/etcd/root/password}
+{{- else }}
 - {name: {{ $prefix }}_PASSWORD, valueFrom: {{ include "etcd-swift.rootPassword" $ }}}
+{{- end }}
 {{- end }}
 {{- if $.Values.auth.client.secureTransport }}
 - {name: {{ $prefix }}_CACERT, value: /etc/etcd/client/ca.crt}

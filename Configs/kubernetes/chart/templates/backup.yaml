@@ -65,6 +65,9 @@ spec:
             {{- if $client.secureTransport }}
             - {name: client, mountPath: /etc/etcd/client, readOnly: true}
             {{- end }}
+            {{- if .Values.auth.rbac.rootPassword }}
+            - {name: root, mountPath: /etc/etcd/root, readOnly: true}
+            {{- end }}
         {{- end }}
         {{- if $hasSource }}
         - {{ include "etcd-swift.backupSource" . | indent 10 | trim }}
@@ -79,6 +82,9 @@ spec:
         {{- end }}
         {{- if and (include "etcd-swift.hasBackupPlace" .) (not $backup.s3.url) }}
         - {name: backup, persistentVolumeClaim: {claimName: {{ include "etcd-swift.backupClaimName" . | quote }}}}
+        {{- end }}
+        {{- if and $backup.enabled .Values.auth.rbac.rootPassword }}
+        - {name: root, secret: {secretName: {{ include "etcd-swift.fullname" . | quote }}, items: [{key: etcd-root-password, path: password}]}}
         {{- end }}
         {{- if and $backup.enabled $client.secureTransport }}
         - name: client

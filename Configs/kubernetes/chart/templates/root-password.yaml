@@ -31,7 +31,9 @@ apiVersion: v1
 kind: Secret
 metadata:
   {{- /* The volumes outlast the release, and their data is of no use without the password. */}}
-  {{- include "etcd-swift.metadata" (dict "root" . "component" "etcd" "annotations" (include "etcd-swift.kept" . | fromYaml)) | nindent 2 }}
+  {{- $annotations := include "etcd-swift.kept" . | fromYaml }}
+  {{- if $rbac.rootPassword }}{{ $_ := set $annotations "etcd-swift/password-revision" (include "etcd-swift.passwordRevision" .) }}{{ end }}
+  {{- include "etcd-swift.metadata" (dict "root" . "component" "etcd" "annotations" $annotations) | nindent 2 }}
 type: Opaque
 data:
   etcd-root-password: {{ $password | default (randAlphaNum 32 | b64enc) | quote }}

@@ -7,14 +7,16 @@ import socket
 import ssl
 import subprocess
 import unittest.mock
+import urllib.parse
 
+import botocore.config
 import botocore.loaders
 import botocore.session
 import pytest
 
 from etcdtest import paths
 from etcdtest.certificates import Authority
-from etcdtest.s3mock import Answer, Mock, error, own_network, secret
+from etcdtest.s3mock import Answer, Mock, Request, error, own_network, secret
 from etcdtest.server import Server
 from etcdtest.waiting import PATIENCE
 
@@ -70,9 +72,9 @@ class User:
         self.variables = {name: value for name, value in self.variables.items() if value is not None}
         return self
 
-    def run(self, *arguments, code=0):
+    def run(self, *arguments, code=0, to="s3://backups"):
         hosts = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc/hosts && exec "$@"', self.home / "hosts"]
-        words = [*hosts, paths.BACKUP, *arguments, "--to", "s3://backups", "--work-dir", self.home]
+        words = [*hosts, paths.BACKUP, *arguments, "--to", to, "--work-dir", self.home]
         done = subprocess.run(list(map(str, words)), capture_output=True, text=True, timeout=PATIENCE, env=self.variables, check=False)
         assert done.returncode == code, done
         assert "s3cr3t" not in done.stdout + done.stderr
@@ -331,6 +333,12 @@ def test_a_refused_web_identity_token_is_not_shown(user):
     assert "InvalidIdentityToken" in user.has(WEB | {"token": "s3cr3t"}).run("list", code=1).stderr
 
 
+def fill_beyond_one_part(member: Server) -> None:
+    for number in range(6):
+        put = [paths.ETCDCTL, "--endpoints", member.address, "--command-timeout", "60s", "put", str(number)]
+        subprocess.run(put, input=b"x" * (1 << 20), check=True, capture_output=True, timeout=PATIENCE)
+
+
 def test_every_operation_of_a_backup_is_retried(user):
     mock = user.has(WEB).mock
     with Server(paths.OURS, label="ours", security=False) as member:
@@ -339,9 +347,7 @@ def test_every_operation_of_a_backup_is_retried(user):
         fail_first(mock, {"AssumeRoleWithWebIdentity": error(400, "IDPCommunicationError"), "PutObject": FAULTS["RequestTimeout"]})
         user.run(*once)
         [small] = mock.objects
-        for number in range(6):
-            put = [paths.ETCDCTL, "--endpoints", member.address, "--command-timeout", "60s", "put", str(number)]
-            subprocess.run(put, input=b"x" * (1 << 20), check=True, capture_output=True, timeout=PATIENCE)
+        fill_beyond_one_part(member)
         left = {"CreateUpload": FAULTS["429"], "UploadPart": FAULTS["no answer"], "DeleteObject": FAULTS["SlowDown"]}
 
         def script(request):
@@ -361,3 +367,53 @@ def test_every_operation_of_a_backup_is_retried(user):
     assert [counts[name] for name in ("PutObject", "CreateUpload", "CompleteUpload", "DeleteObject")] == [2] * 4
     # The second backup has read the first one, to compare the two.
     assert counts["GetObject"] == 3
+
+
+def repeat_with_botocore(client, request: Request) -> None:
+    """Asks botocore for the same operation with the same arguments."""
+    given = request.parameters
+    bucket = {"Bucket": "backups"}
+    target = bucket | {"Key": urllib.parse.unquote(request.path.removeprefix("/backups/"))}
+    body = {"Body": request.body, "ContentMD5": request.headers.get("content-md5")}
+    upload = target | {"UploadId": given.get("uploadId")}
+    calls = {
+        "ListObjects": lambda: client.list_objects_v2(**bucket, Prefix=given["prefix"]),
+        "ListUploads": lambda: client.list_multipart_uploads(**bucket, Prefix=given["prefix"]),
+        "PutObject": lambda: client.put_object(**target, **body),
+        "GetObject": lambda: client.get_object(**target),
+        "DeleteObject": lambda: client.delete_object(**target),
+        "CreateUpload": lambda: client.create_multipart_upload(**target),
+        "UploadPart": lambda: client.upload_part(**upload, **body, PartNumber=int(given["partNumber"])),
+        "CompleteUpload": lambda: client.complete_multipart_upload(**upload),
+        "AbortUpload": lambda: client.abort_multipart_upload(**upload),
+    }
+    calls[request.operation]()
+
+
+def signed_form(request: Request) -> tuple:
+    """The stand-in has already checked the signature itself. botocore also asks for encoded keys in a listing."""
+    parameters = {name: value for name, value in request.parameters.items() if name != "encoding-type"}
+    signed = request.headers["authorization"].partition("SignedHeaders=")[2].partition(",")[0]
+    return request.operation, request.path, parameters, signed
+
+
+def test_every_operation_is_encoded_and_signed_as_by_botocore(user):
+    mock = user.has(A | {"AWS_SESSION_TOKEN": "token"}).mock
+    place = "s3://backups/a b+c&d=e~*'(\u00e4)%20"
+    with Server(paths.OURS, label="ours", security=False) as member:
+        member.start()
+        once = ("--once", "--endpoints", member.address, "--s3-part-mib", 5, "--keep-hourly", 1, "--keep-daily", 0, "--keep-weekly", 0)
+        user.run(*once, to=place)
+        fill_beyond_one_part(member)
+        fail_first(mock, {"UploadPart": error(403, "AccessDenied")})
+        user.run(*once, to=place, code=1)
+        user.run(*once, to=place)
+    ours = {request.operation: request for request in mock.requests}
+    assert len(ours) == 9
+    mock.script = lambda request: Answer(body=b"<Result/>")
+    settings = botocore.config.Config(request_checksum_calculation="when_required", response_checksum_validation="when_required")
+    with unittest.mock.patch.dict(os.environ, user.variables, clear=True):
+        client = botocore.session.Session().create_client("s3", config=settings)
+    for request in ours.values():
+        repeat_with_botocore(client, request)
+        assert signed_form(request) == signed_form(mock.requests[-1])

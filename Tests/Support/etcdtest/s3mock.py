@@ -5,6 +5,7 @@ import ctypes
 import dataclasses
 import datetime
 import email.utils
+import html
 import http.server
 import json
 import os
@@ -89,11 +90,12 @@ class Mock(http.server.ThreadingHTTPServer):
         self.server_close()
 
     def answer(self, request: Request) -> Answer:
-        """As a storage without faults, whose buckets have no prefixes."""
+        """As a storage without faults, with one prefix."""
         name = request.path.rsplit("/", 1)[-1]
         match request.operation:
             case "ListObjects":
-                rows = "".join(f"<Contents><Key>{key}</Key><Size>{len(data)}</Size></Contents>" for key, data in self.objects.items())
+                prefix = html.escape(request.parameters.get("prefix", ""))
+                rows = "".join(f"<Contents><Key>{prefix}{key}</Key><Size>{len(data)}</Size></Contents>" for key, data in self.objects.items())
                 return Answer(body=f"<ListBucketResult>{rows}</ListBucketResult>".encode())
             case "GetObject":
                 return Answer(body=self.objects[name])
@@ -177,6 +179,9 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         pattern = r"Credential=([^/]+)/\d+/([^/]+)/(\w+)/aws4_request, ?SignedHeaders=([^,]+), ?Signature=(\w+)"
         request.key, request.region, service, names, signature = re.search(pattern, request.headers["authorization"]).groups()
         signed = {name: request.headers[name] for name in names.split(";")}
+        # Amazon's rule: these headers must be signed if they are sent.
+        if any(name not in signed for name in request.headers if name in ("host", "content-md5") or name.startswith("x-amz-")):
+            return error(403, "AccessDenied", "<HeadersNotSigned/>")
         copy = AWSRequest(self.command, urllib.parse.urljoin(f"http://{request.host}", self.path), signed, request.body)
         copy.context["timestamp"] = request.headers["x-amz-date"]
         signer = S3SigV4Auth(Credentials(request.key, secret(request.key)), service, request.region)

@@ -60,9 +60,13 @@ final class S3Client {
         let path = isAboutBucket ? address.path : address.path + "/" + WebAddress.encoded(strictly: request.key, keepingSlashes: true)
         let query = AWSSignature.encoded(request.query)
         var http = HTTP1ClientRequest(request.method, path + (query.isEmpty ? "" : "?" + query))
-        http.headers = AWSSignature(credentials: try credentials.current().keys, region: location.region.name).fields(
-            request.method, host: address.hostField, path: path, query: request.query, payload: payload.sha256, seconds: transport.serverSeconds)
-        if request.method == "PUT" { http.headers.append(("Content-MD5", payload.md5)) }
+        // Amazon rejects a request with a Content-MD5 header that is not signed.
+        let checksum: [(String, String)] = request.method == "PUT" ? [("Content-MD5", payload.md5)] : []
+        let signature = AWSSignature(credentials: try credentials.current().keys, region: location.region.name)
+        http.headers = checksum
+        http.headers += signature.fields(
+            request.method, host: address.hostField, path: path, query: request.query, headers: checksum, payload: payload.sha256,
+            seconds: transport.serverSeconds)
         if let upload = request.upload {
             http.body = .streamed(byteCount: upload.count)
         } else if !request.body.isEmpty {

@@ -18,6 +18,8 @@ struct BackupFailure: Error, CustomStringConvertible {
 
     var reason: Reason
     var description: String
+    /// The object is in an archive storage class, such as Glacier, and cannot be read at present.
+    var isArchived: Bool = false
 
     /// The description, unless the failure ends when the cluster is reachable again.
     var fault: String? { reason == .cluster ? nil : description }

@@ -55,6 +55,9 @@ struct BackupListing {
         if !check.unread.isEmpty {
             StandardStreams.errorLine("Warning: \(check.unread.count) encrypted backups were not checked; specify their private key with --identity")
         }
+        if !check.archived.isEmpty {
+            StandardStreams.errorLine("Warning: \(check.archived.count) archived objects were not checked; see aws s3api restore-object")
+        }
         guard !check.problems.isEmpty else { return }
         let advice = "Make a new backup with --once, and delete what is damaged; list --periods --verify shows what can be restored"
         throw BackupFailure(.verification, (check.problems.map(\.text) + [advice]).joined(separator: "\n"))
@@ -68,7 +71,7 @@ struct BackupListing {
             // Neither names nor times have characters that JSON would escape.
             let rows = backups.map { backup in
                 let start = breaks.contains(HistoryBreak(at: backup)) ? ",\"beginsHistory\":true" : ""
-                let state = catalogue.damaged.contains(backup.name) ? "damaged" : check?.unread.contains(backup) == true ? "unchecked" : "whole"
+                let state = catalogue.damaged.contains(backup.name) ? "damaged" : check?.hasSkipped(backup) == true ? "unchecked" : "whole"
                 let verdict = check == nil ? "" : ",\"state\":\"\(state)\"" + problems { $0.backup == backup }
                 return "{\"time\":\"\(backup.time)\",\"cluster\":\"\(backup.cluster.hex)\",\"revision\":\(backup.revision),"
                     + "\"bytes\":\(backup.bytes),\"name\":\"\(backup.name)\"\(start)\(verdict)}"

@@ -15,6 +15,8 @@ struct StorageCheck {
     private(set) var problems: [Problem] = []
     /// Encrypted backups for which there is no key.
     private(set) var unread: [Backup] = []
+    /// The names of the backups and files of changes that are in an archive storage class.
+    private(set) var archived: Set<String> = []
 
     /// `scratch` is a directory with room for a snapshot.
     init(_ listed: Catalogue, in storage: any BackupStorage, _ reader: BackupReader, scratch: String, now: Int64) throws(BackupFailure) {
@@ -23,6 +25,8 @@ struct StorageCheck {
         try checkChanges(storage, reader)
         problems += Self.holes(in: catalogue, now: now).filter { hole in problems.allSatisfy { $0.recordings.isDisjoint(with: hole.recordings) } }
     }
+
+    func hasSkipped(_ backup: Backup) -> Bool { unread.contains(backup) || archived.contains(backup.name) }
 
     private mutating func checkBackups(_ storage: any BackupStorage, _ reader: BackupReader, _ scratch: String) throws(BackupFailure) {
         unread = catalogue.backups.filter { !reader.canOpen($0.name) }
@@ -33,6 +37,10 @@ struct StorageCheck {
                 try reader.load(backup, into: copy, scratch: scratch)
                 try reader.checkContent(of: backup, in: copy)
             } catch {
+                if error.isArchived {
+                    archived.insert(backup.name)
+                    continue
+                }
                 // The service may have removed it meanwhile.
                 guard try storage.list().contains(backup) else { continue }
                 guard error.reason == .verification else { throw error }
@@ -49,6 +57,10 @@ struct StorageCheck {
         for (index, file) in catalogue.files.enumerated() {
             bar.update(index, of: catalogue.files.count)
             do throws(BackupFailure) { _ = try reader.read(file) } catch {
+                if error.isArchived {
+                    archived.insert(file.name)
+                    continue
+                }
                 guard error.reason == .verification else {
                     // A running recorder removes the files that it has merged.
                     if try storage.listChanges().contains(file) { throw error }

@@ -243,6 +243,7 @@ FAULTS = {
     "RequestTimeout": error(400, "RequestTimeout"), "Throttling": error(400, "Throttling"), "BadDigest": error(400, "BadDigest"),
     "429": Answer(429), "502": Answer(502, b"<html>"), "SlowDown": error(503, "SlowDown"), "error in 200": error(200, "InternalError"),
     "document cut off": Answer(200, b"<ListBucketResult><Contents>"), "no answer": Answer(cut=-1), "body cut off": Answer(200, b"<a></a>", cut=3),
+    "OperationAborted": error(409, "OperationAborted"), "KMS": error(400, "KMS.ThrottlingException"),
 }
 
 
@@ -417,3 +418,18 @@ def test_every_operation_is_encoded_and_signed_as_by_botocore(user):
     for request in ours.values():
         repeat_with_botocore(client, request)
         assert signed_form(request) == signed_form(mock.requests[-1])
+
+
+def test_an_archived_backup_is_left_unchecked_and_the_others_are_verified(user):
+    mock = user.has(A).mock
+    with Server(paths.OURS, label="ours", security=False) as member:
+        member.start()
+        user.run("--once", "--endpoints", member.address)
+    [name] = mock.objects
+    archived = "etcd-2026-01-01T00-00-00Z" + name[name.index("-cluster-"):]
+    mock.objects[archived] = mock.objects[name]
+    mock.script = lambda request: error(403, "InvalidObjectState") if request.path.endswith(archived) else None
+    done = user.run("list", "--verify", "-w", "json")
+    assert [row["state"] for row in json.loads(done.stdout)] == ["unchecked", "whole"]
+    assert "1 archived objects were not checked" in done.stderr
+    assert "restore-object" in user.run("fetch", "--at", "2026-01-02", user.home / "copy.db", code=1).stderr

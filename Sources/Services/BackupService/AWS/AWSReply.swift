@@ -22,10 +22,11 @@ struct AWSReply {
 
     private static let transientCodes: Set = [
         "RequestTimeout", "RequestTimeoutException", "PriorRequestNotComplete", "InternalError", "BadDigest", "IDPCommunicationError",
+        "OperationAborted", "KMS.KMSInternalException",
         // Throttling.
         "SlowDown", "Throttling", "ThrottlingException", "ThrottledException", "RequestThrottled", "RequestThrottledException",
         "TooManyRequestsException", "RequestLimitExceeded", "BandwidthLimitExceeded", "LimitExceededException", "EC2ThrottledException",
-        "ProvisionedThroughputExceededException", "TransactionInProgressException",
+        "ProvisionedThroughputExceededException", "TransactionInProgressException", "KMS.ThrottlingException",
     ]
 
     var hasExpiredCredentials: Bool { ["ExpiredToken", "ExpiredTokenException", "TokenRefreshRequired"].contains(code) }

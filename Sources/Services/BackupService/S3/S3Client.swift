@@ -49,7 +49,7 @@ final class S3Client {
             } else if !hasRenewed, reply.hasExpiredCredentials, try credentials.renew() {
                 hasRenewed = true
             } else {
-                throw explained(reply, from: try location.address())
+                throw explained(reply, about: request.key, from: try location.address())
             }
         }
     }
@@ -87,7 +87,7 @@ final class S3Client {
         return try transport.retrying { () throws(BackupFailure) in try attempt(request, payload) }.response?.header("x-amz-bucket-region")
     }
 
-    private func explained(_ reply: AWSReply, from address: WebAddress) -> BackupFailure {
+    private func explained(_ reply: AWSReply, about key: String, from address: WebAddress) -> BackupFailure {
         let place = "the storage at \(address.root)"
         if let failure = reply.failure {
             return BackupFailure(.storage, "\(place) does not answer (\(failure)); check --s3-endpoint and the network")
@@ -97,8 +97,9 @@ final class S3Client {
             case "NoSuchBucket": "make the bucket \"\(bucket)\", or correct --to"
             case "InvalidAccessKeyId", "SignatureDoesNotMatch", "ExpiredToken", "InvalidToken", "TokenRefreshRequired": credentials.credentials.advice
             case "AccessDenied":
-                "the credentials from \(credentials.credentials.origin) need ListBucket, GetObject, PutObject, DeleteObject and "
-                    + "AbortMultipartUpload for bucket \"\(bucket)\""
+                "the credentials from \(credentials.credentials.origin) need ListBucket, GetObject, PutObject, DeleteObject, "
+                    + "ListBucketMultipartUploads and AbortMultipartUpload for bucket \"\(bucket)\""
+            case "InvalidObjectState": "the object \(GoText.quote(key)) is archived; make it readable with aws s3api restore-object"
             case "AuthorizationHeaderMalformed", "PermanentRedirect", "TemporaryRedirect", "IllegalLocationConstraintException":
                 "give the bucket's region with --s3-region, and do not use an --s3-endpoint in another region"
             case "SecondLevelDomainForbidden", "PathStyleDomainForbidden", "VirtualHostDomainRequired": "use --s3-addressing-style virtual"
@@ -106,6 +107,8 @@ final class S3Client {
             case _ where reply.isTransient: "try again later, or allow more attempts with AWS_MAX_ATTEMPTS"
             default: "check --to and --s3-endpoint"
             }
-        return BackupFailure(.storage, "\(place) refuses a request (\(reply.summary)); \(advice)")
+        var failure = BackupFailure(.storage, "\(place) refuses a request (\(reply.summary)); \(advice)")
+        failure.isArchived = reply.code == "InvalidObjectState"
+        return failure
     }
 }

@@ -5,7 +5,7 @@
 .PHONY: help up status logs learner promote snapshot restore replace chaos upgrade down test test-quick test-system test-swift
 .PHONY: test-conformance test-proxy test-process test-library test-released test-races test-upstream test-helm test-kubernetes test-arm64
 .PHONY: test-long bad-day sim sim-bugs fuzz bench soak release image install dist test-dist setup check fix generate check-generated
-.PHONY: test-failed test-addresses test-upgrade references screenshots library-docs kubernetes-fields hot-functions clean
+.PHONY: test-failed test-s3 test-addresses test-upgrade references screenshots library-docs kubernetes-fields hot-functions clean
 
 # The scripts of a zip file are not executable.
 $(shell [ -x Sources/Scripts/setup.sh ] || chmod +x .ci/run .ci/*.sh docker/*.sh Sources/Scripts/*.sh Sources/Executables/*/*.sh)
@@ -181,6 +181,12 @@ test-kubernetes: release ## run a real kube-apiserver on a member (needs root)
 	@Sources/Scripts/setup.sh tests kubernetes-api
 	@.ci/kubernetes.sh
 	$(PYTEST) Tests/KubernetesTests
+
+# Gets MinIO from conda-forge.
+test-s3: release ## run the tests of backups in a bucket against MinIO
+	@Sources/Scripts/setup.sh tests
+	@.ci/conda.sh minio minio-server
+	MINIO=$(CURDIR)/.build/minio/bin/minio $(PYTEST) -k "bucket or in_parts" Tests/ProcessTests/Services/test_backup.py Tests/ProcessTests/Services/test_backup_continuous.py
 
 # On x86-64. Makes its own builds, and runs the unit tests, the README's examples and a cluster of both processors.
 test-arm64: ## build for arm64 and test it under emulation

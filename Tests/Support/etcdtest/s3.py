@@ -1,4 +1,4 @@
-"""A storage with the protocol of S3, from the package moto, which checks signatures and permissions."""
+"""A storage with the protocol of S3 that checks signatures: moto, or the MinIO program that the variable MINIO names."""
 
 import contextlib
 import os
@@ -16,42 +16,64 @@ REGION = "eu-central-1"
 EVERYTHING = '{"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "s3:*", "Resource": "*"}]}'
 
 
+def connect(endpoint: str, service: str, key="nobody", secret="nothing"):
+    return boto3.client(
+        service, endpoint_url=endpoint, region_name=REGION, aws_access_key_id=key, aws_secret_access_key=secret,
+        config=Config(retries={"max_attempts": 0}, proxies={}))
+
+
 class Storage:
     """One user, whose credentials are `variables`, and the bucket `backups`."""
 
-    def __init__(self, endpoint: str):
+    def __init__(self, endpoint: str, key: str, secret: str):
         self.endpoint = endpoint
-
-        def client(service, key="nobody", secret="nothing"):
-            return boto3.client(
-                service, endpoint_url=endpoint, region_name=REGION, aws_access_key_id=key, aws_secret_access_key=secret,
-                config=Config(retries={"max_attempts": 0}, proxies={}))
-        # The server checks signatures from its fifth request on.
-        anyone = client("iam")
-        anyone.create_user(UserName="operator")
-        anyone.put_user_policy(UserName="operator", PolicyName="everything", PolicyDocument=EVERYTHING)
-        made = anyone.create_access_key(UserName="operator")["AccessKey"]
-        client("s3").create_bucket(Bucket="backups", CreateBucketConfiguration={"LocationConstraint": REGION})
-        self.client = client("s3", made["AccessKeyId"], made["SecretAccessKey"])
-        self.variables = {"AWS_ACCESS_KEY_ID": made["AccessKeyId"], "AWS_SECRET_ACCESS_KEY": made["SecretAccessKey"], "AWS_REGION": REGION}
+        self.client = connect(endpoint, "s3", key, secret)
+        self.client.create_bucket(Bucket="backups", CreateBucketConfiguration={"LocationConstraint": REGION})
+        self.variables = {"AWS_ACCESS_KEY_ID": key, "AWS_SECRET_ACCESS_KEY": secret, "AWS_REGION": REGION}
 
     def names(self) -> list[str]:
         return [found["Key"] for found in self.client.list_objects_v2(Bucket="backups").get("Contents", [])]
 
 
 @contextlib.contextmanager
-def storage():
-    port = free_port()
+def _running(command: list[str], variables: dict[str, str], greeting: str):
     with tempfile.TemporaryFile() as log:
-        server = subprocess.Popen(
-            [sys.executable, "-m", "moto.server", "-H", "127.0.0.1", "-p", str(port)], stdout=log, stderr=log,
-            env=os.environ | {"INITIAL_NO_AUTH_ACTION_COUNT": "4"})
+        server = subprocess.Popen(command, stdout=log, stderr=log, env=os.environ | variables)
         try:
             def logged() -> str:
                 log.seek(0)
                 return log.read().decode()
-            until(lambda: "Running on" in logged(), logged)
-            yield Storage(f"http://127.0.0.1:{port}")
+            until(lambda: greeting in logged(), logged)
+            yield
         finally:
             server.kill()
             server.wait()
+
+
+@contextlib.contextmanager
+def _moto(port: int):
+    # The server checks signatures from its fourth request on.
+    with _running([sys.executable, "-m", "moto.server", "-H", "127.0.0.1", "-p", str(port)], {"INITIAL_NO_AUTH_ACTION_COUNT": "3"}, "Running on"):
+        anyone = connect(f"http://127.0.0.1:{port}", "iam")
+        anyone.create_user(UserName="operator")
+        anyone.put_user_policy(UserName="operator", PolicyName="everything", PolicyDocument=EVERYTHING)
+        made = anyone.create_access_key(UserName="operator")["AccessKey"]
+        yield made["AccessKeyId"], made["SecretAccessKey"]
+
+
+@contextlib.contextmanager
+def _minio(port: int):
+    key, secret = "operator", "s3cr3t/of+minio="
+    variables = {"MINIO_ROOT_USER": key, "MINIO_ROOT_PASSWORD": secret, "MINIO_SITE_REGION": REGION, "MINIO_BROWSER": "off", "MINIO_UPDATE": "off"}
+    with tempfile.TemporaryDirectory() as folder:
+        command = [os.environ["MINIO"], "server", "--address", f"127.0.0.1:{port}", "--certs-dir", f"{folder}/certs", f"{folder}/data"]
+        with _running(command, variables, "API:"):
+            yield key, secret
+
+
+@contextlib.contextmanager
+def storage():
+    port = free_port()
+    server = _minio if "MINIO" in os.environ else _moto
+    with server(port) as (key, secret):
+        yield Storage(f"http://127.0.0.1:{port}", key, secret)

@@ -185,6 +185,7 @@ extension Sitepb {
         package var fingerprint: UInt64 = 0
         package var address: String = ""
         package var hasTakenOver: Bool = false
+        package var requiresLogin: Bool = false
         package init() {}
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
@@ -193,6 +194,7 @@ extension Sitepb {
                 case 1: self.fingerprint = try cursor.uint64(span, tag)
                 case 2: self.address = try cursor.string(span, tag)
                 case 3: self.hasTakenOver = try cursor.bool(span, tag)
+                case 4: self.requiresLogin = try cursor.bool(span, tag)
                 default: try cursor.skip(span, tag)
                 }
             }
@@ -202,14 +204,16 @@ extension Sitepb {
             size &+= FieldSize.of(0x8, uint64: self.fingerprint)
             size &+= FieldSize.of(0x12, string: self.address)
             size &+= FieldSize.of(0x18, bool: self.hasTakenOver)
+            size &+= FieldSize.of(0x20, bool: self.requiresLogin)
             return size
         }
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0x8, uint64: self.fingerprint)
             buffer.field(0x12, string: self.address)
             buffer.field(0x18, bool: self.hasTakenOver)
+            buffer.field(0x20, bool: self.requiresLogin)
         }
-        package static let schema = MessageSchema("fingerprint,address,has_taken_over|hasTakenOver", [MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .string), MessageSchema.Field(3, .bool)])
+        package static let schema = MessageSchema("fingerprint,address,has_taken_over|hasTakenOver,requires_login|requiresLogin", [MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .string), MessageSchema.Field(3, .bool), MessageSchema.Field(4, .bool)])
     }
 }
 
@@ -320,6 +324,7 @@ extension Sitepb {
         package var lastWriteSeconds: Int64 = 0
         package var lastTerm: UInt64 = 0
         package var lastIndex: UInt64 = 0
+        package var requiresLogin: Bool = false
         package init() {}
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
@@ -344,6 +349,7 @@ extension Sitepb {
                 case 17: self.lastWriteSeconds = try cursor.int64(span, tag)
                 case 18: self.lastTerm = try cursor.uint64(span, tag)
                 case 19: self.lastIndex = try cursor.uint64(span, tag)
+                case 20: self.requiresLogin = try cursor.bool(span, tag)
                 default: try cursor.skip(span, tag)
                 }
             }
@@ -369,6 +375,7 @@ extension Sitepb {
             size &+= FieldSize.of(0x88, int64: self.lastWriteSeconds)
             size &+= FieldSize.of(0x90, uint64: self.lastTerm)
             size &+= FieldSize.of(0x98, uint64: self.lastIndex)
+            size &+= FieldSize.of(0xa0, bool: self.requiresLogin)
             return size
         }
         package func encode(into buffer: inout ByteBuffer) {
@@ -391,8 +398,9 @@ extension Sitepb {
             buffer.field(0x88, int64: self.lastWriteSeconds)
             buffer.field(0x90, uint64: self.lastTerm)
             buffer.field(0x98, uint64: self.lastIndex)
+            buffer.field(0xa0, bool: self.requiresLogin)
         }
-        package static let schema = MessageSchema("descent,leader,voters,learners,unstarted,shut_out|shutOut,view,blank,fenced,only_voter|onlyVoter,has_sites|hasSites,removed,lists_removed|listsRemoved,newcomer,forcing,revision,last_write_seconds|lastWriteSeconds,last_term|lastTerm,last_index|lastIndex", [MessageSchema.Field(1, .message(Sitepb.Descent.self), .explicit), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .uint64, .packed), MessageSchema.Field(4, .uint64, .packed), MessageSchema.Field(5, .uint64, .packed), MessageSchema.Field(6, .uint64, .packed), MessageSchema.Field(7, .uint64), MessageSchema.Field(8, .bool), MessageSchema.Field(9, .bool), MessageSchema.Field(10, .bool), MessageSchema.Field(11, .bool), MessageSchema.Field(12, .uint64, .packed), MessageSchema.Field(13, .bool), MessageSchema.Field(14, .bool), MessageSchema.Field(15, .bool), MessageSchema.Field(16, .int64), MessageSchema.Field(17, .int64), MessageSchema.Field(18, .uint64), MessageSchema.Field(19, .uint64)])
+        package static let schema = MessageSchema("descent,leader,voters,learners,unstarted,shut_out|shutOut,view,blank,fenced,only_voter|onlyVoter,has_sites|hasSites,removed,lists_removed|listsRemoved,newcomer,forcing,revision,last_write_seconds|lastWriteSeconds,last_term|lastTerm,last_index|lastIndex,requires_login|requiresLogin", [MessageSchema.Field(1, .message(Sitepb.Descent.self), .explicit), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .uint64, .packed), MessageSchema.Field(4, .uint64, .packed), MessageSchema.Field(5, .uint64, .packed), MessageSchema.Field(6, .uint64, .packed), MessageSchema.Field(7, .uint64), MessageSchema.Field(8, .bool), MessageSchema.Field(9, .bool), MessageSchema.Field(10, .bool), MessageSchema.Field(11, .bool), MessageSchema.Field(12, .uint64, .packed), MessageSchema.Field(13, .bool), MessageSchema.Field(14, .bool), MessageSchema.Field(15, .bool), MessageSchema.Field(16, .int64), MessageSchema.Field(17, .int64), MessageSchema.Field(18, .uint64), MessageSchema.Field(19, .uint64), MessageSchema.Field(20, .bool)])
     }
 }
 
@@ -567,6 +575,7 @@ extension Sitepb {
         package var force: Bool = false
         package var afterRevision: Int64 = 0
         package var member: UInt64 = 0
+        package var directory: UInt64 = 0
         package init() {}
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
@@ -579,6 +588,7 @@ extension Sitepb {
                 case 5: self.force = try cursor.bool(span, tag)
                 case 6: self.afterRevision = try cursor.int64(span, tag)
                 case 7: self.member = try cursor.uint64(span, tag)
+                case 8: self.directory = try cursor.uint64(span, tag)
                 default: try cursor.skip(span, tag)
                 }
             }
@@ -592,6 +602,7 @@ extension Sitepb {
             size &+= FieldSize.of(0x28, bool: self.force)
             size &+= FieldSize.of(0x30, int64: self.afterRevision)
             size &+= FieldSize.of(0x38, uint64: self.member)
+            size &+= FieldSize.of(0x40, uint64: self.directory)
             return size
         }
         package func encode(into buffer: inout ByteBuffer) {
@@ -602,8 +613,9 @@ extension Sitepb {
             buffer.field(0x28, bool: self.force)
             buffer.field(0x30, int64: self.afterRevision)
             buffer.field(0x38, uint64: self.member)
+            buffer.field(0x40, uint64: self.directory)
         }
-        package static let schema = MessageSchema("user,password,site,dry_run|dryRun,force,after_revision|afterRevision,member", [MessageSchema.Field(1, .string), MessageSchema.Field(2, .string), MessageSchema.Field(3, .string), MessageSchema.Field(4, .bool), MessageSchema.Field(5, .bool), MessageSchema.Field(6, .int64), MessageSchema.Field(7, .uint64)])
+        package static let schema = MessageSchema("user,password,site,dry_run|dryRun,force,after_revision|afterRevision,member,directory", [MessageSchema.Field(1, .string), MessageSchema.Field(2, .string), MessageSchema.Field(3, .string), MessageSchema.Field(4, .bool), MessageSchema.Field(5, .bool), MessageSchema.Field(6, .int64), MessageSchema.Field(7, .uint64), MessageSchema.Field(8, .uint64)])
     }
 }
 
@@ -619,6 +631,7 @@ extension Sitepb {
         package var compactRevision: Int64 = 0
         package var fingerprint: UInt64 = 0
         package var rivals: [Sitepb.Rival] = []
+        package var history: Sitepb.HistoryReport?
         package init() {}
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
@@ -634,6 +647,7 @@ extension Sitepb {
                 case 8: self.compactRevision = try cursor.int64(span, tag)
                 case 9: self.fingerprint = try cursor.uint64(span, tag)
                 case 10: try cursor.message(span, tag, appendingTo: &self.rivals)
+                case 11: try cursor.message(span, tag, into: &self.history)
                 default: try cursor.skip(span, tag)
                 }
             }
@@ -650,6 +664,7 @@ extension Sitepb {
             size &+= FieldSize.of(0x40, int64: self.compactRevision)
             size &+= FieldSize.of(0x48, uint64: self.fingerprint)
             for value in self.rivals { size &+= FieldSize.of(0x52, always: value) }
+            size &+= FieldSize.of(0x5a, message: self.history)
             return size
         }
         package func encode(into buffer: inout ByteBuffer) {
@@ -663,7 +678,8 @@ extension Sitepb {
             buffer.field(0x40, int64: self.compactRevision)
             buffer.field(0x48, uint64: self.fingerprint)
             for value in self.rivals { buffer.field(0x52, always: value) }
+            buffer.field(0x5a, message: self.history)
         }
-        package static let schema = MessageSchema("header,text,done,state,members,kvs,revision,compact_revision|compactRevision,fingerprint,rivals", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .string), MessageSchema.Field(3, .bool), MessageSchema.Field(4, .message(Sitepb.MemberState.self), .explicit), MessageSchema.Field(5, .message(Etcdserverpb.Member.self), .repeated), MessageSchema.Field(6, .message(Mvccpb.KeyValue.self), .repeated), MessageSchema.Field(7, .int64), MessageSchema.Field(8, .int64), MessageSchema.Field(9, .uint64), MessageSchema.Field(10, .message(Sitepb.Rival.self), .repeated)])
+        package static let schema = MessageSchema("header,text,done,state,members,kvs,revision,compact_revision|compactRevision,fingerprint,rivals,history", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .string), MessageSchema.Field(3, .bool), MessageSchema.Field(4, .message(Sitepb.MemberState.self), .explicit), MessageSchema.Field(5, .message(Etcdserverpb.Member.self), .repeated), MessageSchema.Field(6, .message(Mvccpb.KeyValue.self), .repeated), MessageSchema.Field(7, .int64), MessageSchema.Field(8, .int64), MessageSchema.Field(9, .uint64), MessageSchema.Field(10, .message(Sitepb.Rival.self), .repeated), MessageSchema.Field(11, .message(Sitepb.HistoryReport.self), .explicit)])
     }
 }

@@ -21,6 +21,7 @@ enum CheckV2Command {
         ]
     ) { input in
         EtcdutlProgram.reporting { () throws(ToolError) in
+            try ReaderProcess.avoidIDOfMember(in: input.flags.text("data-dir"))
             let found = try V2Remains(MemberFiles(input.flags.text("data-dir"), log: input.flags.text("wal-dir")))
             if let problem = found.problem { throw ToolError(problem) }
             StandardStreams.output("No custom content found in both v2store and WAL records.\n")

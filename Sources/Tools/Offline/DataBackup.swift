@@ -35,6 +35,7 @@ package struct DataBackup {
         for (name, path) in [("data-dir", directory), ("backup-dir", target)] where path.isEmpty {
             throw ToolError("--\(name) is missing: name a directory", status: 128)
         }
+        try ReaderProcess.avoidIDOfMember(in: directory)
         let source = try MemberFiles(directory, log: log)
         do {
             if try Files.kind(target + "/member") != nil { throw ToolError("\(target)/member exists; name an empty directory as --backup-dir") }

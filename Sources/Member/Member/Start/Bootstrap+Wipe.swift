@@ -1,3 +1,4 @@
+import Cluster
 import DataFiles
 import EtcdPlatform
 import MemberFlags

@@ -10,7 +10,7 @@ import Offline
 /// What the commands of `etcd-admin` have in common: the members that the flags describe, and patience with a cluster that is not ready.
 struct AdminContext {
     static let flags: [CommandFlag] = [
-        .string("founders", "the initial members, as in --initial-cluster: name=URL,..."),
+        .string("founders", "the initial members, as in --initial-cluster: name=URL,...; by default, the member that the ETCD_ variables describe"),
         .string("joiners", "members that may be added later: name=URL,..."),
         .string("data-dirs", "folder that holds the data directory of each member, under the member's name"),
         .string("owner", "numeric user:group that owns restored files if the owner cannot be inferred from any member's data"),
@@ -22,10 +22,20 @@ struct AdminContext {
     let founders: [EtcdConfiguration.Member]
     let joiners: [EtcdConfiguration.Member]
     let wait: Interval
+    /// Nil if the flags describe the members.
+    let machine: Machine?
 
-    init(_ invocation: Invocation) throws(ExitError) {
-        command = CommandContext(invocation)
+    /// `needsEndpoints`: the command calls the cluster, so on a member's machine the other members are asked for their addresses.
+    init(_ invocation: Invocation, needsEndpoints: Bool = true) throws(ExitError) {
         wait = invocation.duration("wait")
+        machine = try Machine(invocation)
+        if let machine {
+            command = CommandContext(needsEndpoints ? machine.addingConnection(to: invocation) : invocation)
+            founders = [machine.member]
+            joiners = []
+            return
+        }
+        command = CommandContext(invocation)
         do throws(UsageError) {
             founders = try EtcdConfiguration.members(invocation.text("founders"), origin: "--founders")
             joiners = try EtcdConfiguration.members(invocation.text("joiners"), origin: "--joiners")
@@ -44,15 +54,19 @@ struct AdminContext {
 
     func member(_ name: String) throws(ExitError) -> EtcdConfiguration.Member {
         if let member = (founders + joiners).first(where: { $0.name == name }) { return member }
+        if let machine {
+            throw .arguments("the member on this machine is \(machine.name), so run this command on the machine of \(GoText.quote(name))")
+        }
         let known = (founders + joiners).map(\.name).joined(separator: ", ")
         throw .arguments("--founders and --joiners have no member \(GoText.quote(name))" + (known.isEmpty ? "" : "; they have \(known)"))
     }
 
     func directories() throws(ExitError) -> MemberDirectories {
-        for flag in ["founders", "data-dirs"] where command.text(flag).isEmpty { throw .arguments("--\(flag) is missing; see etcd-admin --help") }
         let text = command.text("owner")
         let owner = FileOwner(text)
         guard text.isEmpty || owner != nil else { throw .arguments("--owner is \(GoText.quote(text)): write numbers, such as 65532:65532") }
+        if let machine { return try machine.directories(owner: owner) }
+        for flag in ["founders", "data-dirs"] where command.text(flag).isEmpty { throw .arguments("--\(flag) is missing; see etcd-admin --help") }
         var directories = try offline { () throws(ToolError) in
             try MemberDirectories(command.text("data-dirs"), founders: founders.map(\.name), others: joiners.map(\.name), owner: owner)
         }
@@ -71,9 +85,11 @@ struct AdminContext {
     }
 
     /// Runs a command that replaces data. `replace` returns the members to wait for, so that the user's next command finds them.
-    static func restoring(_ invocation: Invocation, _ replace: (AdminContext) throws(ExitError) -> [String]) throws(ExitError) {
+    static func restoring(
+        _ invocation: Invocation, needsEndpoints: Bool = true, _ replace: (AdminContext) throws(ExitError) -> [String]
+    ) throws(ExitError) {
         try RestoreInterruption.watching { () throws(ExitError) in
-            let admin: AdminContext = try AdminContext(invocation)
+            let admin: AdminContext = try AdminContext(invocation, needsEndpoints: needsEndpoints)
             let returning: [String] = try replace(admin)
             RestoreInterruption.enter(.finished)
             if !returning.isEmpty { try admin.awaitReturn(of: returning) }
@@ -128,6 +144,13 @@ struct AdminContext {
 extension ClientError {
     /// Members take a change only after they have been connected for five seconds, and promote a learner only when it has caught up.
     fileprivate var passes: Bool { isUnavailable || isTimeout || known == .learnerNotReady || known == .memberNotEnoughStarted }
+}
+
+extension EtcdClient {
+    /// An address at which that very member answers.
+    func answeringEndpoint(of listed: Etcdserverpb.Member) -> Endpoint? {
+        listed.clientURLs.map { Endpoint($0) }.first { (try? status(of: $0))?.message.header?.memberID == listed.id }
+    }
 }
 
 extension Etcdserverpb.MemberListResponse {

@@ -2,8 +2,8 @@ import CommandLine
 import EtcdPlatform
 import Glibc
 
-/// `etcd-admin`: procedures of several steps, each as one command that waits, tries again and can be repeated. It is the service "admin" of the compose
-/// files. It connects as `etcdctl` does, and is a program of its own because that one has exactly etcd's commands.
+/// `etcd-admin`: procedures of several steps, each as one command that waits, tries again and can be repeated. It is the service of that name in the
+/// Compose files. It connects as `etcdctl` does, and is a program of its own because that one has exactly etcd's commands.
 package enum AdminProgram {
     /// `arguments` without the program's name.
     package static func run(_ arguments: [String]) -> Never {
@@ -15,16 +15,21 @@ package enum AdminProgram {
     static func make() -> CommandTool {
         CommandTool(
             Command(
-                "etcd-admin", "Add and promote learners, and restore members or whole clusters",
-                text: "It connects with the flags of etcdctl, and their ETCDCTL_ variables. A command that was interrupted can be run again.",
+                "etcd-admin", "Save snapshots, change members, and restore members or whole clusters",
+                text: """
+                    It connects with the flags of etcdctl, and their ETCDCTL_ variables. A command that was interrupted can be run again.
+
+                    Without --founders, --joiners and --data-dirs, it manages the one member that its ETCD_ variables describe, and
+                    finds the members on the other machines by itself.
+                    """,
                 examples: """
-                    docker compose run --rm admin add-learner etcd3
-                    docker compose run --rm admin restore backup.db
+                    docker compose run --rm etcd-admin add-learner etcd3
+                    docker compose run --rm etcd-admin restore backup.db
                     """, persistentFlags: EtcdctlProgram.globalFlags + AdminContext.flags,
                 children: [
-                    LearnerCommands.add, KeptCommands.discard, KeptCommands.list, LearnerCommands.promote, KeptCommands.putBack,
-                    ClusterRestore.command,
-                    MemberRestore.command, StartupCheck.command,
+                    LearnerCommands.add, KeptCommands.discard, MachineRestore.join, KeptCommands.list, LearnerCommands.promote,
+                    KeptCommands.putBack, MemberRemoval.command, ClusterRestore.command, MemberRestore.command, SaveCommand.command,
+                    StartupCheck.command,
                 ]), style: .sections(version: Release.etcd, apiVersion: Release.api))
     }
 }

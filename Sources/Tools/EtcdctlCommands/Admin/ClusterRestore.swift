@@ -18,7 +18,9 @@ enum ClusterRestore {
                 An added member that is running becomes a learner of the restored cluster. An added member that is stopped is left
                 without data. With --keep-members, the restored cluster has the current voters and learners instead.
 
-                After the loss of a majority, pass the data directory of a stopped member in place of the snapshot, and add
+                With one member on each machine, run this command on one machine, and then join on the others.
+
+                After the loss of a majority, pass the data directory of a surviving member in place of the snapshot, and add
                 --with-uncommitted.
                 """,
             examples: "etcd-admin --founders m1=http://127.0.0.1:2380 --data-dirs /var/lib/etcd restore backup.db",
@@ -30,40 +32,36 @@ enum ClusterRestore {
                 UnpackedFile.identityFlag, StoredFiles.uncommittedFlag,
             ]
         ) { invocation throws(ExitError) in
-            try AdminContext.restoring(invocation) { admin throws(ExitError) in try restore(admin, invocation) }
+            try AdminContext.restoring(invocation, needsEndpoints: false) { admin throws(ExitError) in try restore(admin, invocation) }
         }
     }
 
     private static func restore(_ admin: AdminContext, _ invocation: Invocation) throws(ExitError) -> [String] {
-        let snapshot = try admin.argument("the snapshot file")
-        guard let bump = UInt64(exactly: invocation.int("bump-revision")) else {
-            throw .arguments("--bump-revision is \(invocation.int("bump-revision")): it cannot be negative")
+        let source = try RestoreSource(admin)
+        let keepsMembers: Bool = invocation.bool("keep-members")
+        if let machine = admin.machine {
+            try MachineRestore(admin, machine).restore(source, keepsMembers: keepsMembers)
+            return []
         }
-        let isDataDirectory: Bool = Files.stamp(snapshot + "/member") != nil
-        if !isDataDirectory { try admin.checkSnapshot(snapshot) }
         let directories = try admin.directories()
-        return try offline { () throws(ToolError) in
-            let hadData = directories.hasData
-            let replacement = try RestoreInterruption.replacement(directories, directories.names)
-            let current: RestoredMembers? = invocation.bool("keep-members") ? try currentMembers(admin, directories) : nil
-            let members: RestoredMembers =
-                if let current { current } else { try RestoredMembers(founders: admin.founders, joiners: admin.joiners, replacement: replacement) }
-            try replacement.prepare(
-                snapshot: snapshot, voters: members.voters, learners: members.learners, token: token(invocation), revisionBump: bump,
-                skipsHashCheck: invocation.bool("skip-hash-check"), identityPath: invocation.text("identity"),
-                takesUncommitted: invocation.bool("with-uncommitted"))
-            try replacement.stopMembers(timeout: admin.wait)
-            RestoreInterruption.enter(.replacing)
-            let kept = try replacement.commit()
-            let names = members.voters.map(\.name) + members.learners.map { $0.name + " (as a learner)" }
-            Terminal.print("Restored \(names.joined(separator: ", ")) from \(snapshot)\n")
-            Terminal.print(
-                hadData
-                    ? KeptCommands.advice(kept)
-                    : "No member had data here, so this is a new cluster. A cluster that runs "
-                        + "elsewhere, as from another compose file, is unchanged\n")
-            return admin.returningMajority(replacement)
+        let hadData = directories.hasData
+        let replacement = try offline { () throws(ToolError) in try RestoreInterruption.replacement(directories, directories.names) }
+        let members: RestoredMembers = try offline { () throws(ToolError) in
+            if keepsMembers, let current = try currentMembers(admin, directories) { return current }
+            return try RestoredMembers(founders: admin.founders, joiners: admin.joiners, replacement: replacement)
         }
+        try source.prepare(replacement, members, token: token(invocation)) { () throws(ExitError) in
+            try offline { () throws(ToolError) in try replacement.stopMembers(timeout: admin.wait) }
+        }
+        RestoreInterruption.enter(.replacing)
+        let kept = try offline { () throws(ToolError) in try replacement.commit() }
+        let names = members.voters.map(\.name) + members.learners.map { $0.name + " (as a learner)" }
+        Terminal.print("Restored \(names.joined(separator: ", ")) from \(source.path)\n")
+        Terminal.print(
+            hadData
+                ? KeptCommands.advice(kept)
+                : "No member had data here, so this is a new cluster. A cluster that runs elsewhere, as from another compose file, is unchanged\n")
+        return admin.returningMajority(replacement)
     }
 
     private static func currentMembers(_ admin: AdminContext, _ directories: MemberDirectories) throws(ToolError) -> RestoredMembers? {

@@ -11,21 +11,30 @@ enum KeptCommands {
 
     static var list: Command {
         Command("kept", "List the data that restores have replaced") { invocation throws(ExitError) in
-            let kept = try AdminContext(invocation).directories().kept
-            Terminal.print(kept.map { "\($0.name): \($0.members.joined(separator: ", "))\n" }.joined())
+            let directories = try AdminContext(invocation, needsEndpoints: false).directories()
+            for (name, members) in directories.kept {
+                // Scripts read the standard output, which has one line for each copy.
+                Terminal.print("\(name): \(members.joined(separator: ", "))\n")
+                Terminal.error("    \(directories.describe(kept: name))\n")
+            }
         }
     }
 
     static var putBack: Command {
         Command(
-            "put-back <name>", "Give all members the data that they had before a restore", text: "What they have now is kept in turn."
+            "put-back <name>", "Give all members the data that they had before a restore", 
+            text: "What they have now is kept in turn. With one member on each machine, run this command on every machine."
         ) { invocation throws(ExitError) in
-            try AdminContext.restoring(invocation, putBackKept)
+            try AdminContext.restoring(invocation, needsEndpoints: false, putBackKept)
         }
     }
 
     private static func putBackKept(_ admin: AdminContext) throws(ExitError) -> [String] {
         let name = try admin.argument("one of the entries that `kept` lists")
+        if let machine = admin.machine {
+            try MachineRestore(admin, machine).putBack(name)
+            return []
+        }
         let directories = try admin.directories()
         return try offline { () throws(ToolError) in
             let replacement = try RestoreInterruption.replacement(directories, directories.names)
@@ -39,7 +48,7 @@ enum KeptCommands {
 
     static var discard: Command {
         Command("discard <name>", "Delete data that a restore has kept") { invocation throws(ExitError) in
-            let admin = try AdminContext(invocation)
+            let admin = try AdminContext(invocation, needsEndpoints: false)
             let name = try admin.argument("one of the entries that `kept` lists")
             let directories = try admin.directories()
             try offline { () throws(ToolError) in try directories.discard(name) }

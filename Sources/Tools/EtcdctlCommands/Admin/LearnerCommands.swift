@@ -1,6 +1,7 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
+import EtcdPlatform
 import EtcdWire
 import MemberFlags
 import Offline
@@ -9,7 +10,7 @@ import Offline
 enum LearnerCommands {
     static var add: Command {
         Command(
-            "add-learner <name>", "Add a member listed in --joiners to the cluster, as a learner",
+            "add-learner <name>", "Add a member listed in --joiners, or this machine's member, to the cluster as a learner",
             text: "A member that waits with --join-when-added then joins automatically. Start any other member afterwards.",
             examples: "etcd-admin --joiners m4=http://10.0.0.4:2380 add-learner m4"
         ) { invocation throws(ExitError) in
@@ -35,6 +36,7 @@ enum LearnerCommands {
             let name = try admin.argument("the learner")
             let described = try? admin.member(name)
             if let described { try checkData(of: described, admin) }
+            if described == nil { try awaitName(name, admin) }
             let sentence = try admin.patiently("promote \(name)") { client throws(ClientError) -> [UInt8]? in
                 let list = try client.memberList()
                 guard let listed = described.flatMap(list.find) ?? list.members.first(where: { $0.name == name }) else { return nil }
@@ -49,21 +51,31 @@ enum LearnerCommands {
         }
     }
 
+    /// A learner has no name before it has started, which may take a moment.
+    private static func awaitName(_ name: String, _ admin: AdminContext) throws(ExitError) {
+        let limit: Instant = Clock.now + admin.wait
+        while Clock.now < limit {
+            let members: [Etcdserverpb.Member] = try admin.patiently("promote \(name)") { client throws(ClientError) in try client.memberList() }.members
+            let mayBeStarting: Bool = members.contains { $0.isLearner && $0.name.isEmpty } && !members.contains { $0.name == name }
+            guard mayBeStarting else { return }
+            Waker().park(until: Clock.now + .milliseconds(250))
+        }
+    }
+
     /// A member with data starts as the one that it was, whatever is announced. Without `--data-dirs` that cannot be seen.
     private static func checkData(of member: EtcdConfiguration.Member, _ admin: AdminContext) throws(ExitError) {
         guard let directories = try? admin.directories(), let owner = directories.owner(ofLog: member.name) else { return }
         let list: Etcdserverpb.MemberListResponse = try admin.patiently("ask for the members") { client throws(ClientError) in try client.memberList()
         }
         guard list.find(member)?.id != owner.member.rawValue || list.header?.clusterID != owner.cluster.rawValue else { return }
-        let isCopiedFile: Bool = ComposeEnvironment().map { $0.command != nil && $0.adminCommand == nil } ?? false
         throw ExitError(
             ExitError.Status.error,
             """
             \(member.name) has the data of member \(GoText.hex(owner.member.rawValue)), which is of an earlier cluster or was removed, and cannot join \
             with it. Nothing was changed.
             `restore-member \(member.name)` stops it, keeps that data aside, and adds it to this cluster. With Docker Compose:
-                docker compose run --rm \(isCopiedFile ? "etcd-admin" : "admin") restore-member \(member.name)
-                docker compose up --detach \(member.name)
+                docker compose run --rm etcd-admin restore-member \(member.name)
+                docker compose up --detach \(admin.machine == nil ? member.name : "etcd")
             """)
     }
 }

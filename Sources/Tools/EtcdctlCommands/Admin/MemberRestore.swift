@@ -53,6 +53,7 @@ struct MemberRestore {
             return try replacement.commit()
         }
         Terminal.print("Restored \(member.name) as member \(GoText.hex(id)); \(source)\nIts earlier data is kept as \(kept)\n")
+        if replacement.returning.isEmpty { Terminal.error("Start \(member.name) now, unless it is restarted automatically\n") }
         if isLearner, list.find(member) == nil { Terminal.print("It is a learner: `promote \(member.name)` makes it a voter\n") }
         return replacement.returning
     }
@@ -63,17 +64,13 @@ struct MemberRestore {
         let advice = "Nothing was changed. Start the other members; if their data is lost too, `restore` makes the whole cluster from a snapshot"
         let list = try admin.patiently("ask for the members", whenDown: advice) { client throws(ClientError) in try client.memberList() }
         let voters = list.members.filter { !$0.isLearner }
-        let others = voters.filter { $0.id != list.find(member)?.id }.compactMap { answeringEndpoint(of: $0, client) }
+        let others = voters.filter { $0.id != list.find(member)?.id }.compactMap(client.answeringEndpoint)
         guard others.count > voters.count / 2 else {
             throw ExitError(
                 ExitError.Status.error,
                 "without \(member.name), \(others.count) of \(voters.count) voting members answer, which is no majority. \(advice)")
         }
         return (list, others[0])
-    }
-
-    private func answeringEndpoint(of listed: Etcdserverpb.Member, _ client: EtcdClient) -> Endpoint? {
-        listed.clientURLs.map { Endpoint($0) }.first { (try? client.status(of: $0))?.message.header?.memberID == listed.id }
     }
 
     /// Stops the member. Fails if it runs on another folder, because it would be removed from the cluster and never get the restored data.
@@ -85,11 +82,11 @@ struct MemberRestore {
         // A running member whose files were deleted holds no lock in the folder, but it still follows the request to stop.
         let client: EtcdClient = try admin.command.client()
         client.channel.onAttemptFailed = nil
-        while let endpoint = answeringEndpoint(of: listed, client) {
+        while let endpoint = client.answeringEndpoint(of: listed) {
             guard Clock.now < limit else {
                 throw ExitError(
                     ExitError.Status.error,
-                    "\(member.name) still answers at \(endpoint), but does not use \(admin.command.text("data-dirs"))/\(member.name). Nothing was "
+                    "\(member.name) still answers at \(endpoint), but does not use \(replacement.directories.path(member.name)). Nothing was "
                         + "changed. Mount the member's data directory there. If it is mounted there, stop \(member.name), and try again")
             }
             Waker().park(until: Clock.now + .milliseconds(250))
@@ -102,7 +99,8 @@ struct MemberRestore {
         let content = try offline { () throws(ToolError) in
             try data.load(snapshot, identityPath: admin.command.text("identity"), skipsHashCheck: admin.command.bool("skip-hash-check"))
         }
-        guard content.doubt == nil || list.members.contains(where: { content.memberIDs.contains($0.id) }) else {
+        let sharesMember: Bool = list.members.contains { content.memberIDs.contains($0.id) || !content.peerURLs.isDisjoint(with: $0.peerURLs) }
+        guard content.doubt == nil || sharesMember else {
             throw ExitError(
                 ExitError.Status.error,
                 "\(snapshot) is of another cluster: none of its members belongs to this one. Nothing was changed. Leave the file out, and the leader "

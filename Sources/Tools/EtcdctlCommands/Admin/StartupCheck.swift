@@ -32,7 +32,7 @@ struct StartupCheck {
     let admin: AdminContext
 
     private func run() throws(ExitError) {
-        guard !admin.founders.isEmpty else { throw .arguments("--founders is missing; see etcd-admin --help") }
+        guard admin.machine == nil, !admin.founders.isEmpty else { throw .arguments("--founders is missing; see etcd-admin --help") }
         let listenURL: TransportURL? = try listenURL()
         let failing: [EtcdConfiguration.Member] = try awaitStart()
         guard failing.isEmpty else { throw ExitError(ExitError.Status.error, report(failing)) }

@@ -23,26 +23,31 @@ enum SnapshotSave {
         ) { invocation throws(ExitError) in
             let context = CommandContext(invocation)
             guard context.arguments.count == 1 else { throw .arguments("snapshot save expects one argument") }
-            let name = context.arguments[0]
-            let place: OutputPlace
-            do throws(OutputFailure) { place = try OutputPlace(name) } catch { throw ExitError(ExitError.Status.interrupted, error.description) }
-            context.printsData = place.isStandardOutput
-            let client = try context.client()
-            if context.endpoints.count > 1 {
-                let answers = client.limitingSilence(if: !context.hasOwnTimeout) {
-                    EndpointPoll.ask(context.endpoints, client, isEnough: SnapshotChoice.isHealthy)
-                }
-                client.channel.setEndpoints([try SnapshotChoice.best(of: answers)])
-            }
-            do throws(SnapshotSink.Failure) {
-                try client.limitingSilence(if: !context.hasOwnTimeout) { () throws(SnapshotSink.Failure) in try save(to: place, client, context) }
-            } catch {
-                throw ExitError(ExitError.Status.interrupted, error.text)
-            }
-            context.logger.info("saved", ["path": .string(name)])
-            if !context.printsData { Terminal.print("Snapshot saved at \(name)\n") }
-            if !context.printsData, OutputVersion.current >= .v36 { VersionCommand.printStorageVersion(of: context.endpoints[0], client) }
+            try run(context)
         }
+    }
+
+    /// The only argument is the file.
+    static func run(_ context: CommandContext) throws(ExitError) {
+        let name = context.arguments[0]
+        let place: OutputPlace
+        do throws(OutputFailure) { place = try OutputPlace(name) } catch { throw ExitError(ExitError.Status.interrupted, error.description) }
+        context.printsData = place.isStandardOutput
+        let client = try context.client()
+        if context.endpoints.count > 1 {
+            let answers = client.limitingSilence(if: !context.hasOwnTimeout) {
+                EndpointPoll.ask(context.endpoints, client, isEnough: SnapshotChoice.isHealthy)
+            }
+            client.channel.setEndpoints([try SnapshotChoice.best(of: answers)])
+        }
+        do throws(SnapshotSink.Failure) {
+            try client.limitingSilence(if: !context.hasOwnTimeout) { () throws(SnapshotSink.Failure) in try save(to: place, client, context) }
+        } catch {
+            throw ExitError(ExitError.Status.interrupted, error.text)
+        }
+        context.logger.info("saved", ["path": .string(name)])
+        if !context.printsData { Terminal.print("Snapshot saved at \(name)\n") }
+        if !context.printsData, OutputVersion.current >= .v36 { VersionCommand.printStorageVersion(of: context.endpoints[0], client) }
     }
 
     /// A member that answers pings may need long for its first byte, but one whose disk hangs never sends it.

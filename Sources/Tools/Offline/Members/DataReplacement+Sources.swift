@@ -6,8 +6,8 @@ import MemberFlags
 
 /// Where the new data of a whole cluster comes from.
 extension DataReplacement {
-    /// Builds a new cluster with the data of a snapshot. Members that are in neither list get no data. A `revisionBump` also marks all earlier
-    /// revisions as compacted.
+    /// Builds a new cluster with the data of a snapshot. Members that are in neither list get no data, and those on other machines get it
+    /// from the leader. A `revisionBump` also marks all earlier revisions as compacted.
     package func prepare(
         snapshot: String, voters: [EtcdConfiguration.Member], learners: [EtcdConfiguration.Member], token: String, revisionBump: UInt64,
         skipsHashCheck: Bool, identityPath: String?, takesUncommitted: Bool = false
@@ -22,8 +22,9 @@ extension DataReplacement {
         let clusterID = ClusterID(Entropy.number())
         let source = try OpenedDatabase(
             StoredFiles(snapshot: snapshot, logFlag: nil, takesUncommitted: takesUncommitted), identityPath: identityPath,
-            scratch: founders.first.map { Files.directory(of: staging($0.name)) })
-        for founder in founders {
+            scratch: names.first.map { Files.directory(of: staging($0)) })
+        directories.announce(source)
+        for founder in founders where names.contains(founder.name) {
             var restore = SnapshotRestore(
                 snapshot: snapshot, name: founder.name, dataDirectory: staging(founder.name), walDirectory: nil,
                 founders: founders.ordered { $0.id < $1.id }, token: token, skipsHashCheck: skipsHashCheck, revisionBump: revisionBump,
@@ -36,14 +37,15 @@ extension DataReplacement {
 
     /// Copies what an earlier restore of the whole cluster has kept. That stays where it is.
     package func prepare(kept: String, founders: [String]) throws(ToolError) {
-        let members = try directories.members(keeping: kept)
+        let members = try directories.members(keepingData: kept)
         if let missing = founders.first(where: { !members.contains($0) }) {
             throw ToolError(
                 "\(kept) has the data of \(members.joined(separator: ", ")), and not of \(missing): only what was kept of a whole cluster can be "
                     + "put back")
         }
+        StandardStreams.errorLine("\(kept) has \(directories.describe(kept: kept))")
         for name in members {
-            let (source, target) = ("\(directories.keptFolder(name))/\(kept)/member", staging(name) + "/member")
+            let (source, target) = (directories.keptData(name, kept), staging(name) + "/member")
             try reported {
                 guard try Files.kind(source) != nil else { return }
                 // The copy begins another history than the original may have had since. So it gets other numbers (`BoltOrigin`).
@@ -55,6 +57,14 @@ extension DataReplacement {
                 try Files.replace(path, with: Bytes(origin.text + "\n"))
             }
         }
+    }
+
+    /// Has `commit` move a kept copy into place. Members on other machines then find the very data directory that they know, and the copy
+    /// cannot be put back a second time, when it would lack what the member has acknowledged since.
+    package func prepare(moving kept: String) throws(ToolError) {
+        _ = try directories.members(keepingData: kept)
+        StandardStreams.errorLine("\(kept) has \(directories.describe(kept: kept))")
+        movedCopy = kept
     }
 
     private static func copyTree(_ source: String, to target: String, without: Set<String> = []) throws(FileError) {

@@ -9,11 +9,13 @@ import Storage
 /// The new data is built beside the old while the members run. Then all of them are stopped, and only then is any directory changed, by two
 /// renames. An interruption before that has no effect. After it, no member starts until a restore has finished (`RestoreMarks`).
 package final class DataReplacement {
-    let directories: MemberDirectories
+    package let directories: MemberDirectories
     package let names: [String]
     /// Locked: against another restore, to ask the members to stop, and the members' own locks once they have stopped.
     private var held: [HeldFile] = []
     private var claimed: [String] = []
+    /// The kept copy that is moved into place instead of the staged data.
+    var movedCopy: String?
 
     private final class HeldFile {
         let file: FileDescriptor
@@ -116,10 +118,10 @@ package final class DataReplacement {
 
     // MARK: Replacing
 
-    /// Puts the new data in place, after `stopMembers`. Returns the name under which the old data is kept.
-    package func commit() throws(ToolError) -> String {
+    /// Puts the new data in place, after `stopMembers`. Returns the name under which the old data is kept. By default, that is the time.
+    package func commit(keepingAs wanted: String? = nil) throws(ToolError) -> String {
         try reported {
-            let fresh = unusedName()
+            let fresh = unusedName(like: wanted ?? Self.timeName)
             // The repetition of an interrupted restore completes the copy that that one has begun.
             let kept = names.lazy.compactMap { self.marks($0).unfinishedRestore }.first ?? fresh
             for name in names { try directories.owner?.takeTree(staging(name)) }
@@ -131,11 +133,18 @@ package final class DataReplacement {
                 let isKept = try Files.kind("\(directories.keptFolder(name))/\(kept)/member") != nil
                 try replace(name, keeping: isKept ? fresh : kept)
             }
-            for name in names {
+            try markFinished()
+            return kept
+        }
+    }
+
+    /// Lets the members start after a replacement, which may have been interrupted just before this step.
+    package func markFinished() throws(ToolError) {
+        try reported {
+            for name in names where marks(name).unfinishedRestore != nil {
                 try Files.remove(marks(name).replacingFile)
                 try Files.syncDirectory(marks(name).folder)
             }
-            return kept
         }
     }
 
@@ -145,18 +154,21 @@ package final class DataReplacement {
         for path in [directories.keptFolder(name), folder] { try directories.owner?.take(path) }
         if try Files.kind(member(name)) != nil { try Files.rename(member(name), to: folder + "/member") }
         try Files.syncDirectory(folder)
-        if try Files.kind(staging(name) + "/member") != nil { try Files.rename(staging(name) + "/member", to: member(name)) }
+        let source: String = movedCopy.map { directories.keptData(name, $0) } ?? staging(name) + "/member"
+        if try Files.kind(source) != nil { try Files.rename(source, to: member(name)) }
         try Files.syncDirectory(directories.path(name))
+        if let movedCopy { try Files.removeTree(directories.keptEntry(name, movedCopy)) }
     }
 
     /// The time in UTC, such as 2026-12-26T10-30-00.
-    private func unusedName() -> String {
-        let time = String(LogFormat.time(Clock.wallNanoseconds / 1000).prefix(19).map { $0 == ":" ? "-" : $0 })
+    private static var timeName: String { String(LogFormat.time(Clock.wallNanoseconds / 1000).prefix(19).map { $0 == ":" ? "-" : $0 }) }
+
+    private func unusedName(like wanted: String) -> String {
         let used = Set(directories.kept.map(\.name))
-        var (name, count) = (time, 1)
+        var (name, count) = (wanted, 1)
         while used.contains(name) {
             count += 1
-            name = "\(time).\(count)"
+            name = "\(wanted).\(count)"
         }
         return name
     }

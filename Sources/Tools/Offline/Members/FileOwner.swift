@@ -1,3 +1,4 @@
+import CommandLine
 import EtcdBase
 import EtcdPlatform
 import Glibc
@@ -31,5 +32,11 @@ package struct FileOwner: Equatable, Sendable {
         try take(path)
         guard try Files.kind(path) == .directory else { return }
         for name in try Files.list(path) { try takeTree(path + "/" + name) }
+    }
+
+    /// Has no effect unless this process runs as root and `path` is an ordinary file.
+    package static func giveToOwnerOfFolder(_ path: String) throws(ToolError) {
+        guard geteuid() == 0, (try? Files.kind(path)) == .file else { return }
+        try reported { try FileOwner(of: Files.directory(of: path))?.take(path) }
     }
 }

@@ -3,14 +3,18 @@ import CommandLine
 import DataFiles
 import EtcdBase
 import EtcdPlatform
+import Replica
+import Storage
 
-/// The data directories of a cluster's members, as the folders of one root that have the members' names. Knows what restores have kept in them.
+/// The data directories of a cluster's members, as the folders of one root that have the members' names.
 package struct MemberDirectories {
     package let root: String
     /// Those of the members that have a folder.
     package let names: [String]
     /// Of the files that a restore makes. Nil: they stay with the user of this process.
     let owner: FileOwner?
+    /// `root` is itself the data directory of the only member.
+    private var isSingle: Bool = false
     /// No member has its log elsewhere, so that a directory without one has lost it.
     package var holdTheirLogs = false
 
@@ -24,6 +28,17 @@ package struct MemberDirectories {
         self.owner = names.lazy.compactMap { FileOwner(of: "\(root)/\($0)/member") }.first ?? owner
     }
 
+    /// For one member of a cluster whose other members are on other machines.
+    package init(dataDirectory: String, name: String, owner: FileOwner?) throws(ToolError) {
+        guard (try? Files.kind(dataDirectory)) == .directory else {
+            throw ToolError("there is no folder \(dataDirectory): mount the data directory of \(name) there")
+        }
+        root = dataDirectory
+        names = [name]
+        isSingle = true
+        self.owner = FileOwner(of: dataDirectory + "/member") ?? owner
+    }
+
     package var hasData: Bool { names.contains { (try? Files.kind(path($0) + "/member")) != nil } }
 
     /// Whose log is in the member's folder; nil without one. The member may be running.
@@ -32,8 +47,31 @@ package struct MemberDirectories {
         return (log.member, log.cluster)
     }
 
-    func path(_ name: String) -> String { "\(root)/\(name)" }
-    func keptFolder(_ name: String) -> String { path(name) + "/.before-restore" }
+    /// Whether `directory` is the data directory of one of the members.
+    package func contains(directory: String) -> Bool { names.contains { PathText.resolved(path($0)) == PathText.resolved(directory) } }
+
+    /// The members that the most advanced log lists. Nil if no log lists a member.
+    package var newestMembers: [ClusterMember]? {
+        let views: [(commit: LogIndex, members: [ClusterMember])] = names.compactMap { name in
+            let member: String = path(name) + "/member"
+            do {
+                let found: WALReader.Recovered = try WALReader.recover(member + "/wal", snapshots: SnapFiles(member + "/snap"), use: .inspection) {
+                    _ in
+                }
+                let owner: WALMetadata = found.log.metadata
+                let log = FoundLog(
+                    snapshot: found.snapshot, entries: found.log.entries, state: found.log.state, memberID: owner.memberID, clusterID: owner.clusterID
+                )
+                return (log.state.commit, log.members)
+            } catch {
+                // A restore must also work if a log is lost or damaged.
+                return nil
+            }
+        }
+        return views.filter { !$0.members.isEmpty }.max { $0.commit < $1.commit }?.members
+    }
+
+    package func path(_ name: String) -> String { isSingle ? root : "\(root)/\(name)" }
 
     /// Whether a snapshot with this origin shows a state that these members have gone through.
     func knows(origin: UInt64) -> Bool {
@@ -42,29 +80,5 @@ package struct MemberDirectories {
             let known = (try? Files.read(member + "/incarnations", bytesMax: 1 << 20).string).flatMap { Incarnations(text: $0) }
             return DataDirectory.incarnation(inMember: member) == origin || known?.contains(number: origin) == true
         }
-    }
-
-    /// The names under which restores have kept data, oldest first, each with the members that took part.
-    package var kept: [(name: String, members: [String])] {
-        var members: [String: [String]] = [:]
-        for member in names {
-            for name in (try? Files.list(keptFolder(member))) ?? [] { members[name, default: []].append(member) }
-        }
-        return members.ordered { $0.key < $1.key }.map { ($0.key, $0.value) }
-    }
-
-    /// The members that have something under this name.
-    func members(keeping name: String) throws(ToolError) -> [String] {
-        if let found = kept.first(where: { $0.name == name }) { return found.members }
-        let known = kept.isEmpty ? "no restore has kept anything" : "there are: " + kept.map(\.name).joined(separator: ", ")
-        throw ToolError("nothing is kept under the name \(GoText.quote(name)); \(known)")
-    }
-
-    package func discard(_ name: String) throws(ToolError) {
-        let members = try members(keeping: name)
-        guard !names.contains(where: { RestoreMarks(path($0)).unfinishedRestore != nil }) else {
-            throw ToolError("a restore has not finished, and \(name) may be the only copy of the data: run the restore again first")
-        }
-        do throws(FileError) { for member in members { try Files.removeTree("\(keptFolder(member))/\(name)") } } catch { throw ToolError("\(error)") }
     }
 }

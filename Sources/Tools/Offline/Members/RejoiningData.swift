@@ -18,6 +18,7 @@ package struct RejoiningData {
         package let revision: Int64
         package let index: UInt64
         package let memberIDs: Set<UInt64>
+        package let peerURLs: Set<String>
         /// Why the cluster cannot go on from it, as far as the files tell.
         package let doubt: String?
     }
@@ -35,8 +36,9 @@ package struct RejoiningData {
     }
 
     package mutating func load(_ file: String, identityPath: String?, skipsHashCheck: Bool) throws(ToolError) -> Content {
-        let unpacked = try UnpackedFile(path: file, identityPath: identityPath, scratch: member)
-        return try unpacked.reading { path throws(ToolError) in try load(unpacked: path, skipsHashCheck: skipsHashCheck) }
+        let source = try OpenedDatabase(StoredFiles(snapshot: file, logFlag: nil), identityPath: identityPath, scratch: member)
+        directories.announce(source)
+        return try source.file.reading { path throws(ToolError) in try load(unpacked: path, skipsHashCheck: skipsHashCheck) }
     }
 
     private mutating func load(unpacked file: String, skipsHashCheck: Bool) throws(ToolError) -> Content {
@@ -56,7 +58,8 @@ package struct RejoiningData {
             if let fault = backend.fault { throw fault }
             return Content(
                 revision: try BoltStatus(of: snapshot).revision, index: backend.appliedIndex.rawValue,
-                memberIDs: Set(membership.members.keys.map(\.rawValue)), doubt: try doubt(snapshot, membership, hasV2Store: v2.isStored))
+                memberIDs: Set(membership.members.keys.map(\.rawValue)), peerURLs: Set(membership.members.values.flatMap(\.peerURLs)),
+                doubt: try doubt(snapshot, membership, hasV2Store: v2.isStored))
         } catch { throw ToolError("\(error)") }
     }
 

@@ -1,16 +1,18 @@
 import Cluster
 import CommandLine
-import DataFiles
 import EtcdBase
 import EtcdPlatform
 import MemberFlags
-import Replica
-import Storage
 
 /// The voters and learners of a cluster that `etcd-admin restore` creates.
 package struct RestoredMembers {
     package var voters: [EtcdConfiguration.Member] = []
     package var learners: [EtcdConfiguration.Member] = []
+
+    package init(voters: [EtcdConfiguration.Member], learners: [EtcdConfiguration.Member] = []) {
+        self.voters = voters
+        self.learners = learners
+    }
 
     /// The founders vote, and the joiners that are running become learners.
     package init(
@@ -24,7 +26,7 @@ package struct RestoredMembers {
     package init?(
         currentIn directories: MemberDirectories, founders: [EtcdConfiguration.Member], joiners: [EtcdConfiguration.Member]
     ) throws(ToolError) {
-        guard var unmatched = Self.newestMembers(in: directories) else { return nil }
+        guard var unmatched = directories.newestMembers else { return nil }
         for member in founders + joiners where directories.names.contains(member.name) {
             let urls: [String] = member.peerURLs.map(\.text)
             guard let position = unmatched.firstIndex(where: { $0.name == member.name || $0.peerURLs.contains(where: urls.contains) }) else {
@@ -47,24 +49,4 @@ package struct RestoredMembers {
     }
 
     package var names: [String] { (voters + learners).map(\.name) }
-
-    private static func newestMembers(in directories: MemberDirectories) -> [ClusterMember]? {
-        let views: [(commit: LogIndex, members: [ClusterMember])] = directories.names.compactMap { name in
-            let member: String = directories.path(name) + "/member"
-            do {
-                let found: WALReader.Recovered = try WALReader.recover(member + "/wal", snapshots: SnapFiles(member + "/snap"), use: .inspection) {
-                    _ in
-                }
-                let owner: WALMetadata = found.log.metadata
-                let log = FoundLog(
-                    snapshot: found.snapshot, entries: found.log.entries, state: found.log.state, memberID: owner.memberID, clusterID: owner.clusterID
-                )
-                return (log.state.commit, log.members)
-            } catch {
-                // A restore must also work if a log is lost or damaged.
-                return nil
-            }
-        }
-        return views.filter { !$0.members.isEmpty }.max { $0.commit < $1.commit }?.members
-    }
 }

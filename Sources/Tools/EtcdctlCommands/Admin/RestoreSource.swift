@@ -1,0 +1,34 @@
+import CommandLine
+import EtcdPlatform
+import Offline
+
+/// The snapshot or data directory that `etcd-admin restore` is given, with the flags that say how to read it.
+struct RestoreSource {
+    let path: String
+    private let revisionBump: UInt64
+    private let command: CommandContext
+
+    init(_ admin: AdminContext) throws(ExitError) {
+        command = admin.command
+        path = try admin.argument("the snapshot file")
+        guard let bump = UInt64(exactly: admin.command.int("bump-revision")) else {
+            throw .arguments("--bump-revision is \(admin.command.int("bump-revision")): it cannot be negative")
+        }
+        revisionBump = bump
+        let isDataDirectory: Bool = Files.stamp(path + "/member") != nil
+        if !isDataDirectory { try admin.checkSnapshot(path) }
+    }
+
+    /// Builds the new data, and stops the members. They keep serving during the build, unless the data comes from one of them.
+    func prepare(_ replacement: DataReplacement, _ members: RestoredMembers, token: String, stop: () throws(ExitError) -> Void) throws(ExitError) {
+        let isOwnData: Bool = replacement.directories.contains(directory: path)
+        if isOwnData { try stop() }
+        try offline { () throws(ToolError) in
+            try replacement.prepare(
+                snapshot: path, voters: members.voters, learners: members.learners, token: token, revisionBump: revisionBump,
+                skipsHashCheck: command.bool("skip-hash-check"), identityPath: command.text("identity"),
+                takesUncommitted: command.bool("with-uncommitted"))
+        }
+        if !isOwnData { try stop() }
+    }
+}

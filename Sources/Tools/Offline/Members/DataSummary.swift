@@ -35,7 +35,7 @@ struct DataSummary {
         }
         var found: [ClusterMember] = []
         try database.scan(.members) { _, value, _ in
-            if let member = try? ClusterMember(json: value) { found.append(member) }
+            if let description = try? MemberDescription(json: value) { found.append(ClusterMember(description)) }
         }
         var bytes = ByteBuffer()
         try FileDescriptor(path).read(BoltOrigin.byteCount, at: BoltOrigin.offset, into: &bytes)

@@ -1,3 +1,4 @@
+import CommandLine
 import EtcdBase
 import EtcdHTTP
 import EtcdPlatform

@@ -48,7 +48,7 @@ package struct MemberDirectories {
     }
 
     /// Whether `directory` is the data directory of one of the members.
-    package func contains(directory: String) -> Bool { names.contains { PathText.resolved(path($0)) == PathText.resolved(directory) } }
+    package func contains(directory: String) -> Bool { names.contains { Files.stamp(path($0)) == Files.stamp(directory) } }
 
     /// The members that the most advanced log lists. Nil if no log lists a member.
     package var newestMembers: [ClusterMember]? {

@@ -86,6 +86,7 @@ package struct Replica: ~Copyable {
     var sites: SiteTracking
     /// What the driver was last told about the cluster.
     var published = PublishedCluster()
+    var backupReports = BackupReports()
     var counted = ReplicaCounters()
     var meter: RequestMeter
     package let position: ReplicaPosition = .init()

@@ -5,8 +5,8 @@ import EtcdHTTP
 import EtcdPlatform
 import Service
 
-/// The service's threads: one makes backups, one checks the login, and the main one answers requests and signals. With `--continuous`, two
-/// more record and store changes.
+/// The service's threads: one makes backups, one checks the login, one reports to the members, and the main one answers requests and
+/// signals. With `--continuous`, two more record and store changes.
 struct BackupServer {
     private let settings: BackupSettings
     private let state: BackupState
@@ -16,7 +16,7 @@ struct BackupServer {
     init(_ settings: BackupSettings, logger: Logger) {
         self.settings = settings
         self.logger = logger
-        state = BackupState(interval: settings.interval)
+        state = BackupState(interval: settings.interval, place: settings.storage.label)
         changes = settings.isContinuous ? ChangeQueue(state.registry) : nil
     }
 
@@ -52,6 +52,8 @@ struct BackupServer {
         if !settings.isOnce {
             let check: BackupLoginCheck = BackupLoginCheck(settings: settings, state: state, logger: logger)
             try Thread.start(name: "login-check") { check.run() }.detach()
+            let reporter = BackupReporter(settings: settings, state: state, logger: logger)
+            try Thread.start(name: "reporter") { reporter.run() }.detach()
         }
         try Thread.start(name: "backup") { [settings, logger] in
             guard settings.isOnce else { schedule.run() }

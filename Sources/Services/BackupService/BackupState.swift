@@ -1,6 +1,8 @@
 import EtcdBase
 import EtcdPlatform
+import EtcdWire
 import Offline
+import Service
 import Synchronization
 
 /// What metrics and `/health` show: the thread that makes backups writes it, the one that serves reads it.
@@ -11,10 +13,18 @@ final class BackupState: Sendable {
         var fault: String?
         var loginFault: String?
         var isFaultRequested: Bool = false
+        /// Nil before the first attempt.
+        var isFailing: Bool?
+        /// It stays after a later success.
+        var lastFailure: (seconds: Int64, text: String)?
+        var members: [MemberID] = []
         var outline: (backup: Backup, outline: SnapshotOutline)?
     }
 
     let registry = MetricsRegistry()
+    /// Woken when `report` may have changed.
+    let changeWaker = Waker()
+    private let place: String
     private let fields = Mutex(Fields())
     private let started = Clock.wallNanoseconds / 1_000_000_000
     private let interval: Interval
@@ -23,8 +33,9 @@ final class BackupState: Sendable {
     private let made: Counter
     private let historyStart: Gauge
 
-    init(interval: Interval) {
+    init(interval: Interval, place: String = "") {
         self.interval = interval
+        self.place = place
         count = registry.gauge("etcd_backup_kept", help: "Verified backups of this cluster in the storage.")
         duration = registry.gauge("etcd_backup_duration_seconds", help: "Duration of the last verified backup, including verification.")
         made = registry.counter("etcd_backup_verified_total", help: "Backups that this process has made and verified.")
@@ -38,6 +49,12 @@ final class BackupState: Sendable {
         }
         registry.sampled("etcd_backup_size_bytes", help: "Size of the newest verified backup.") { [self] in Double(newest?.bytes ?? 0) }
         registry.sampled("etcd_backup_revision", help: "Revision of the newest verified backup.") { [self] in Double(newest?.revision ?? 0) }
+        registry.sampled("etcd_backup_failing", help: "1 while the last attempt or the last check of the login has failed, 0 otherwise.") { [self] in
+            report?.failing == true ? 1 : 0
+        }
+        registry.collected(ClusterMemberMetric.name, help: ClusterMemberMetric.help, .gauge) { [self] lines in
+            for member in fields.withLock({ $0.members }) { lines.add(MetricsRegistry.text(ClusterMemberMetric.labels(member)), 1) }
+        }
         ProcessMetrics.register(in: registry)
     }
 
@@ -68,7 +85,9 @@ final class BackupState: Sendable {
             $0.failure = nil
             $0.fault = nil
             $0.newest = backup
+            $0.isFailing = false
         }
+        changeWaker.wake()
     }
 
     func note(_ failure: BackupFailure) {
@@ -76,11 +95,36 @@ final class BackupState: Sendable {
         fields.withLock {
             $0.failure = failure.description
             $0.fault = failure.fault
+            $0.isFailing = true
+            $0.lastFailure = (now, failure.description)
         }
+        changeWaker.wake()
     }
 
     /// The storage and the cluster have answered, and no backup is due yet.
-    func noteUpToDate() { fields.withLock { $0.fault = nil } }
+    func noteUpToDate() {
+        fields.withLock {
+            $0.fault = nil
+            $0.isFailing = false
+        }
+        changeWaker.wake()
+    }
+
+    func note(members: [MemberID]) { fields.withLock { $0.members = Set(members).ordered() } }
+
+    /// Nil before the first attempt.
+    var report: Etcdserverpb.BackupReport? {
+        let current: Fields = fields.withLock { $0 }
+        guard let isFailing = current.isFailing else { return nil }
+        var report = Etcdserverpb.BackupReport()
+        report.place = place
+        report.newestAt = current.newest?.seconds ?? 0
+        report.newestRevision = current.newest?.revision ?? 0
+        report.failedAt = current.lastFailure?.seconds ?? 0
+        report.failure = current.lastFailure?.text ?? ""
+        report.failing = isFailing || current.loginFault != nil
+        return report
+    }
 
     /// Returns why the last attempt or the last check of the login has failed, if an operator has to fix that.
     func requestFault() -> String? {

@@ -30,6 +30,17 @@ struct SnapshotSource {
         throw failure
     }
 
+    /// Sends the report to every endpoint, and returns the members that have answered. Upstream members answer, and ignore the report.
+    func send(_ report: Etcdserverpb.BackupReport) -> [MemberID] {
+        let request = Etcdserverpb.StatusRequest.with { $0.backup = report }
+        return configuration.endpoints.compactMap { endpoint in
+            let status: Etcdserverpb.StatusResponse? = try? with(endpoint) { client throws(ClientError) in
+                try client.call(.status, request, returning: Etcdserverpb.StatusResponse.self)
+            }
+            return status?.header.map { MemberID($0.memberID) }
+        }
+    }
+
     /// The members in the order in which to ask them for a snapshot. Followers come first: it costs its member disk and processor time, and the
     /// leader has the most to do. Members that do not answer come last. Those of an outdated history are left out.
     func members() -> [Endpoint] {

@@ -15,6 +15,14 @@ struct StorageSettings: Sendable {
 
     var isFolder: Bool { if case .folder = place { true } else { false } }
 
+    /// As `--to` names it.
+    var label: String {
+        switch place {
+        case .folder(let path): path
+        case .bucket(let bucket): "s3://\(bucket.name)/\(bucket.prefix)"
+        }
+    }
+
     struct Bucket: Sendable {
         var name: String
         /// Before the names of all backups: empty, or with a slash at its end.

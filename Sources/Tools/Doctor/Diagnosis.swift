@@ -50,6 +50,7 @@ package struct Diagnosis {
         checkClocks()
         checkVersions()
         checkRollback()
+        checkBackups()
         checkAccess()
         // These findings compare the members of one history, and would blame one side of a split brain.
         let comparisons: [Finding.Name] = [.hashesDiffer, .memberLagging]

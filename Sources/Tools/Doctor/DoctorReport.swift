@@ -21,6 +21,9 @@ package struct DoctorReport {
         if !lines.isEmpty { blocks.append("Not checked:\n" + lines.joined()) }
         if case let sites = diagnosis.sites.lines, !sites.isEmpty { blocks.append("Sites:\n" + sites.map { Self.wrapped("  ", $0) }.joined()) }
         if !rollback.isEmpty { blocks.append("Rollback:\n" + rollback.map { Self.wrapped("  ", $0) }.joined()) }
+        if case let backups = diagnosis.backupLines, !backups.isEmpty {
+            blocks.append("Backups:\n" + backups.map { Self.wrapped("  ", $0) }.joined())
+        }
         return (blocks + [summary + "\n"]).joined(separator: "\n")
     }
 
@@ -52,6 +55,7 @@ package struct DoctorReport {
         }
         diagnosis.sites.writeFields(&json)
         if !rollback.isEmpty { json.list("rollback", texts: rollback) }
+        if case let backups = diagnosis.backupLines, !backups.isEmpty { json.list("backups", texts: backups) }
         json.list("not_checked", omissions) { omission, json in
             json.list("checks", texts: omission.checks.map(\.rawValue))
             write(omission.members, &json)

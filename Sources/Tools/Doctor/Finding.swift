@@ -26,6 +26,7 @@ package struct Finding {
         case clockSkew = "clock-skew"
         case mixedVersions = "mixed-versions"
         case rollbackAtRisk = "rollback-at-risk"
+        case backupFailing = "backup-failing"
         case openCluster = "open-cluster"
         case openPeerPort = "open-peer-port"
     }

@@ -121,18 +121,79 @@ extension Etcdserverpb {
 
 extension Etcdserverpb {
     package struct StatusRequest: WireMessage {
+        package var backup: Etcdserverpb.BackupReport?
+        package var wantsBackups: Bool = false
         package init() {}
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
-                try cursor.skip(span, tag)
+                switch tag.number {
+                case 1001: try cursor.message(span, tag, into: &self.backup)
+                case 1002: self.wantsBackups = try cursor.bool(span, tag)
+                default: try cursor.skip(span, tag)
+                }
             }
         }
         package var encodedSize: Int {
-            0
+            var size = 0
+            size &+= FieldSize.of(0x1f4a, message: self.backup)
+            size &+= FieldSize.of(0x1f50, bool: self.wantsBackups)
+            return size
         }
-        package func encode(into buffer: inout ByteBuffer) {}
-        package static let schema = MessageSchema("", [])
+        package func encode(into buffer: inout ByteBuffer) {
+            buffer.field(0x1f4a, message: self.backup)
+            buffer.field(0x1f50, bool: self.wantsBackups)
+        }
+        package static let schema = MessageSchema("backup,wantsBackups", [MessageSchema.Field(1001, .message(Etcdserverpb.BackupReport.self), .explicit), MessageSchema.Field(1002, .bool)])
+    }
+}
+
+extension Etcdserverpb {
+    package struct BackupReport: WireMessage {
+        package var place: String = ""
+        package var newestAt: Int64 = 0
+        package var newestRevision: Int64 = 0
+        package var failedAt: Int64 = 0
+        package var failure: String = ""
+        package var failing: Bool = false
+        package var ageSeconds: Int64 = 0
+        package init() {}
+        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
+            while !cursor.isAtEnd {
+                let tag = try cursor.tag(span)
+                switch tag.number {
+                case 1: self.place = try cursor.string(span, tag)
+                case 2: self.newestAt = try cursor.int64(span, tag)
+                case 3: self.newestRevision = try cursor.int64(span, tag)
+                case 4: self.failedAt = try cursor.int64(span, tag)
+                case 5: self.failure = try cursor.string(span, tag)
+                case 6: self.failing = try cursor.bool(span, tag)
+                case 7: self.ageSeconds = try cursor.int64(span, tag)
+                default: try cursor.skip(span, tag)
+                }
+            }
+        }
+        package var encodedSize: Int {
+            var size = 0
+            size &+= FieldSize.of(0xa, string: self.place)
+            size &+= FieldSize.of(0x10, int64: self.newestAt)
+            size &+= FieldSize.of(0x18, int64: self.newestRevision)
+            size &+= FieldSize.of(0x20, int64: self.failedAt)
+            size &+= FieldSize.of(0x2a, string: self.failure)
+            size &+= FieldSize.of(0x30, bool: self.failing)
+            size &+= FieldSize.of(0x38, int64: self.ageSeconds)
+            return size
+        }
+        package func encode(into buffer: inout ByteBuffer) {
+            buffer.field(0xa, string: self.place)
+            buffer.field(0x10, int64: self.newestAt)
+            buffer.field(0x18, int64: self.newestRevision)
+            buffer.field(0x20, int64: self.failedAt)
+            buffer.field(0x2a, string: self.failure)
+            buffer.field(0x30, bool: self.failing)
+            buffer.field(0x38, int64: self.ageSeconds)
+        }
+        package static let schema = MessageSchema("place,newestAt,newestRevision,failedAt,failure,failing,ageSeconds", [MessageSchema.Field(1, .string), MessageSchema.Field(2, .int64), MessageSchema.Field(3, .int64), MessageSchema.Field(4, .int64), MessageSchema.Field(5, .string), MessageSchema.Field(6, .bool), MessageSchema.Field(7, .int64)])
     }
 }
 
@@ -154,6 +215,7 @@ extension Etcdserverpb {
         package var standbys: [Etcdserverpb.Standby] = []
         package var lineage: Etcdserverpb.Lineage?
         package var rollback: String = ""
+        package var backups: [Etcdserverpb.BackupReport] = []
         package init() {}
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
@@ -175,6 +237,7 @@ extension Etcdserverpb {
                 case 1001: try cursor.message(span, tag, appendingTo: &self.standbys)
                 case 1002: try cursor.message(span, tag, into: &self.lineage)
                 case 1003: self.rollback = try cursor.string(span, tag)
+                case 1004: try cursor.message(span, tag, appendingTo: &self.backups)
                 default: try cursor.skip(span, tag)
                 }
             }
@@ -197,6 +260,7 @@ extension Etcdserverpb {
             for value in self.standbys { size &+= FieldSize.of(0x1f4a, always: value) }
             size &+= FieldSize.of(0x1f52, message: self.lineage)
             size &+= FieldSize.of(0x1f5a, string: self.rollback)
+            for value in self.backups { size &+= FieldSize.of(0x1f62, always: value) }
             return size
         }
         package func encode(into buffer: inout ByteBuffer) {
@@ -216,8 +280,9 @@ extension Etcdserverpb {
             for value in self.standbys { buffer.field(0x1f4a, always: value) }
             buffer.field(0x1f52, message: self.lineage)
             buffer.field(0x1f5a, string: self.rollback)
+            for value in self.backups { buffer.field(0x1f62, always: value) }
         }
-        package static let schema = MessageSchema("header,version,dbSize,leader,raftIndex,raftTerm,raftAppliedIndex,errors,dbSizeInUse,isLearner,storageVersion,dbSizeQuota,downgradeInfo,standbys,lineage,rollback", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .string), MessageSchema.Field(3, .int64), MessageSchema.Field(4, .uint64), MessageSchema.Field(5, .uint64), MessageSchema.Field(6, .uint64), MessageSchema.Field(7, .uint64), MessageSchema.Field(8, .string, .repeated), MessageSchema.Field(9, .int64), MessageSchema.Field(10, .bool), MessageSchema.Field(11, .string), MessageSchema.Field(12, .int64), MessageSchema.Field(13, .message(Etcdserverpb.DowngradeInfo.self), .explicit), MessageSchema.Field(1001, .message(Etcdserverpb.Standby.self), .repeated), MessageSchema.Field(1002, .message(Etcdserverpb.Lineage.self), .explicit), MessageSchema.Field(1003, .string)])
+        package static let schema = MessageSchema("header,version,dbSize,leader,raftIndex,raftTerm,raftAppliedIndex,errors,dbSizeInUse,isLearner,storageVersion,dbSizeQuota,downgradeInfo,standbys,lineage,rollback,backups", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit), MessageSchema.Field(2, .string), MessageSchema.Field(3, .int64), MessageSchema.Field(4, .uint64), MessageSchema.Field(5, .uint64), MessageSchema.Field(6, .uint64), MessageSchema.Field(7, .uint64), MessageSchema.Field(8, .string, .repeated), MessageSchema.Field(9, .int64), MessageSchema.Field(10, .bool), MessageSchema.Field(11, .string), MessageSchema.Field(12, .int64), MessageSchema.Field(13, .message(Etcdserverpb.DowngradeInfo.self), .explicit), MessageSchema.Field(1001, .message(Etcdserverpb.Standby.self), .repeated), MessageSchema.Field(1002, .message(Etcdserverpb.Lineage.self), .explicit), MessageSchema.Field(1003, .string), MessageSchema.Field(1004, .message(Etcdserverpb.BackupReport.self), .repeated)])
     }
 }
 

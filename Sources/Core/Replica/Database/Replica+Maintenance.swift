@@ -1,3 +1,4 @@
+import Auth
 import Cluster
 import EtcdBase
 import EtcdWire
@@ -67,8 +68,9 @@ extension Replica {
 
 /// etcdserverpb.Maintenance.
 extension Replica {
-    func statusCall(_ request: Request, _ responses: ResponseBuilder) {
+    mutating func statusCall(_ request: Request, _ batch: RequestBatch, _ responses: ResponseBuilder) {
         var response = Etcdserverpb.StatusResponse()
+        response.backups = exchangeBackupReports(request, batch)
         response.header = state.header(stamp)
         response.version = reportedVersion.description
         response.dbSize = state.store.backend.sizeBytes
@@ -95,6 +97,16 @@ extension Replica {
         if let other = history.splitBrain { response.errors.append(Etcdserverpb.StatusResponse.splitBrain + other) }
         if isStuckBehindSnapshot { response.errors.append(CallError.notCaughtUp.text) }
         responses.answer(request.ticket, response)
+    }
+
+    /// Whoever may take snapshots may report on backups, and whoever may monitor the cluster may read the reports.
+    private mutating func exchangeBackupReports(_ request: Request, _ batch: RequestBatch) -> [Etcdserverpb.BackupReport] {
+        guard let asked = try? Etcdserverpb.StatusRequest(decoding: batch.block.span.subscripted(request.range)) else { return [] }
+        if let report = asked.backup, (try? state.auth.requireAdmin(try user(of: request, batch), or: [.snapshot])) != nil {
+            backupReports.note(report, now: now)
+        }
+        guard asked.wantsBackups, (try? state.auth.requireAdmin(try user(of: request, batch), or: [.monitor])) != nil else { return [] }
+        return backupReports.all(now: now)
     }
 
     mutating func startJob(_ job: BackgroundWork.Job, for request: Request, _ loop: UInt8, into effects: inout Effects) {

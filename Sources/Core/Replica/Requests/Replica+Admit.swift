@@ -47,7 +47,7 @@ extension Replica {
                     responses.audit?.end(request.ticket, code: isAllowed ? 0 : GRPCError.permissionDenied.code)
                 case .alarm: try admitAlarm(request, batch)
                 case .status where batch.isFromProxy(status: request): try tellProxy(request, responses)
-                case .status: statusCall(request, responses)
+                case .status: statusCall(request, batch, responses)
                 case .defragment, .hash, .hashKV, .snapshot, .peerHashKV:
                     guard !isInstalling else {
                         snapshots.receiving.deferred.append(WaitingRequest(request, of: batch))

@@ -3,6 +3,7 @@ import EtcdClientCore
 import EtcdHTTP
 import EtcdPlatform
 import EtcdWire
+import Service
 
 /// The members that the proxy knows, and how they are.
 ///
@@ -83,6 +84,9 @@ final class MemberDirectory: TimerHandler {
     private let logger: Logger
     private let usable: Gauge
     private let known: Gauge
+    private let registry: MetricsRegistry
+    /// The member that has last answered at each endpoint.
+    private var memberIDs: [Endpoint: MemberID] = [:]
     /// Members that have not answered the last question yet, and when it was sent.
     private var asked: [Endpoint: Instant] = [:]
     private var reads: [Endpoint: ConfirmingRead] = [:]
@@ -113,6 +117,7 @@ final class MemberDirectory: TimerHandler {
         self.logger = logger
         given = channel.configuration.endpoints
         peers = source.peers.map { PeerListing($0, on: channel.loop) }
+        registry = metrics.registry
         usable = metrics.registry.gauge("etcd_swift_proxy_members_serving", help: "Members that get calls.")
         known = metrics.registry.gauge("etcd_swift_proxy_members", help: "Members that the proxy knows.")
         members = channel.configuration.endpoints.map { ($0, .unknown) }
@@ -248,12 +253,20 @@ final class MemberDirectory: TimerHandler {
         let isThere: Bool = answer.state != .away && answer.state != .unknown && members.contains { $0.endpoint == endpoint }
         if isThere, !answer.isUnimplemented { hasSeenGRPC = true }
         if let history = answer.history { sides.histories[endpoint.text] = history }
+        if let header = answer.history??.header { publish(MemberID(header.memberID), at: endpoint) }
         if let index = answer.callIndex { sides.note(index: index, of: endpoint, leads: answer.state == .leads, among: members.map(\.endpoint)) }
         if isThere { sides.note(answer.side, of: endpoint) } else { sides.forget(endpoint) }
         for stranger in sides.strangers { set(.stranger, of: stranger) }
         if isThere, answer.state.takesCalls, !answer.isOurs { return confirm(answer.state, of: endpoint) }
         reads.removeValue(forKey: endpoint)?.call?.cancel()
         answered(endpoint, answer.state)
+    }
+
+    private func publish(_ member: MemberID, at endpoint: Endpoint) {
+        let earlier: MemberID? = memberIDs.updateValue(member, forKey: endpoint)
+        guard earlier != member else { return }
+        if let earlier, !memberIDs.values.contains(earlier) { registry.removeAll(labeled: ClusterMemberMetric.labels(earlier)) }
+        registry.gauge(ClusterMemberMetric.name, help: ClusterMemberMetric.help, labels: ClusterMemberMetric.labels(member)).set(1)
     }
 
     /// The official etcd names a leader that it hears and cannot reach, and may hide from strangers that it is a learner. A read shows both.

@@ -10,7 +10,7 @@ import { isHealthy } from "./model.js";
 
 /** @typedef {import("./findings.js").Named} Named */
 /** @typedef {import("./findings.js").Finding} Finding */
-/** @typedef {{findings: Finding[], not_checked: {checks: string[], members: Named[], reason: string}[], at: number}} Report */
+/** @typedef {{findings: Finding[], not_checked: {checks: string[], members: Named[], reason: string}[], backups?: string[], at: number}} Report */
 
 /** The kinds of event after which a report may be wrong. */
 const CHANGES = ["election", "quorum", "member", "alarm", "disk", "compaction", "defragmentation"];
@@ -58,7 +58,7 @@ export class Doctor {
   #content(isOutdated) {
     if (this.#error) return errorState(this.#error);
     if (!this.#report) return emptyState("search", "Examining the cluster", "This observes all members for about five seconds.");
-    const { findings = [], not_checked: notChecked = [] } = this.#report;
+    const { findings = [], not_checked: notChecked = [], backups = [] } = this.#report;
     const skipped = ({ checks, members, reason }) =>
       h("p.muted", checks.join(", "), members?.length > 0 && [" on ", memberNames(members)], ": ", prose(reason));
     const nothing = isOutdated
@@ -67,6 +67,7 @@ export class Doctor {
     return [
       findings.length === 0 && nothing,
       findings.map((found) => finding(this.#context, found)),
+      backups.map((line) => h("p.card-body.muted", h("strong", "Backups: "), prose(line))),
       notChecked.length > 0 && h("footer", h("details.grow", h("summary", "What was not checked"), notChecked.map(skipped))),
     ];
   }

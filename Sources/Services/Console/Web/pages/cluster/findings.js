@@ -44,6 +44,7 @@ const FINDINGS = {
   "clock-skew": ["A clock is wrong"],
   "mixed-versions": ["The members run different versions"],
   "rollback-at-risk": ["A rollback to upstream etcd is at risk"],
+  "backup-failing": ["Backups are failing"],
   "open-cluster": ["Anyone who reaches the cluster can change it", link("Users and roles", "access")],
   "open-peer-port": ["The peer port needs no certificate"],
 };

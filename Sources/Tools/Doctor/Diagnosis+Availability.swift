@@ -139,9 +139,8 @@ extension Diagnosis {
         guard !members.allSatisfy(Self.hasNotStarted) else {
             let urls: String = members.flatMap(\.listed.peerURLs).joined(separator: ", ")
             let cure: String = "Start it at \(urls). If that address is wrong, correct it with member update, or remove the member."
-            return Finding(
-                name, severity, members.map(\.id), lead + evidence, cure: cure, commands: members.map { "etcdctl member remove \(GoText.hex($0.id))" }
-            )
+            let removals: [String] = members.map { "# Only if it will never start: etcdctl member remove \(GoText.hex($0.id))" }
+            return Finding(name, severity, members.map(\.id), lead + evidence, cure: cure, commands: members.flatMap(commands(toStart:)) + removals)
         }
         let cure =
             "Start it with its data; if it is running, check whether it is frozen or cut off. If it cannot come back, remove it "

@@ -7,6 +7,8 @@ extension Diagnosis {
     /// The name of the member's service in the example files that run one member on each machine.
     private static let singleService: String = "etcd"
 
+    private var isOfRepository: Bool { facts.compose?.isOfRepository == true }
+
     /// Nil if the service is not known: a member that has never started has no name, and without a member list all are known only by their IDs.
     func composeService(of member: Member) -> String? {
         guard facts.listFailure == nil else { return nil }
@@ -14,7 +16,7 @@ extension Diagnosis {
         let host: String = member.listed.peerURLs.first.flatMap { try? TransportURL($0).host } ?? ""
         let isHostAService: Bool = !host.isEmpty && host != "localhost" && Self.word(host, punctuation: "-_") == host
         guard !name.isEmpty else { return isHostAService ? host : nil }
-        let isAloneOnMachine: Bool = facts.compose?.command != nil && facts.compose?.adminCommand == nil && name != host
+        let isAloneOnMachine: Bool = facts.compose?.command != nil && !isOfRepository && name != host
         return isAloneOnMachine ? Self.singleService : Self.word(name)
     }
 
@@ -35,7 +37,7 @@ extension Diagnosis {
         guard let compose = facts.compose?.command else { return adapted }
         adapted.commands = adapted.commands.map { onHost($0, compose: compose) } + replacements(for: finding)
         let isShortOfSpace: Bool = finding.name == .noSpace || finding.name == .lowSpace
-        let settings: String = facts.compose?.adminCommand == nil ? "the members' environment" : "compose/.env"
+        let settings: String = isOfRepository ? "compose/.env" : "the members' environment"
         if isShortOfSpace { adapted.cure += " With Compose, set the quota as ETCD_QUOTA_BACKEND_BYTES in \(settings), and run up again." }
         return adapted
     }
@@ -43,15 +45,20 @@ extension Diagnosis {
     /// The service in which the caller runs, as far as its variables show it.
     private var ownService: String {
         guard let name = facts.compose?.ofMember["ETCD_NAME"] else { return "etcd0" }
-        return facts.compose?.adminCommand == nil ? Self.singleService : Self.word(name)
+        return isOfRepository ? Self.word(name) : Self.singleService
     }
 
     private func onHost(_ command: String, compose: String) -> String {
+        if command.hasPrefix("#"), case let parts = command.split(separator: ": ", maxSplits: 1), parts.count == 2 {
+            return "\(parts[0]): \(onHost(String(parts[1]), compose: compose))"
+        }
+        // A file that a member's container writes would stay in that container.
+        if command == Self.savingHistory { return "\(compose) run --rm etcd-admin save \(Self.historyFile)" }
         let service: String = answering.lazy.compactMap(composeService).first ?? ownService
         let words: [Substring] = command.split(separator: " ", maxSplits: 1)
         guard words.count == 2 else { return command }
         // The service `etcdctl` of sites.yml writes the command's file to the host.
-        let writesFile: Bool = words[1].hasPrefix("site rejoin") && facts.compose?.adminCommand != nil
+        let writesFile: Bool = words[1].hasPrefix("site rejoin") && isOfRepository
         if writesFile { return "\(compose) run --rm \(command)" }
         if words[0].hasPrefix("ETCDCTL_ENDPOINTS=") { return "\(compose) exec --env \(words[0]) \(service) \(words[1])" }
         let isTool: Bool = words[0] == "etcdctl" || words[0] == "etcdutl"
@@ -63,6 +70,14 @@ extension Diagnosis {
         let mayNeedReplacement: [Finding.Name] = [.memberDown, .noTolerance, .memberCutOff, .hashesDiffer, .fenced]
         guard let admin = facts.compose?.adminCommand, mayNeedReplacement.contains(finding.name) else { return [] }
         let started: [Member] = facts.members.filter { finding.members.contains($0.id) && !$0.listed.name.isEmpty }
-        return started.compactMap(composeService).map { "# To replace the member's data: \(admin) restore-member \($0)" }
+        return started.compactMap { member in
+            guard let service = composeService(of: member) else { return nil }
+            let name: String = Self.word(member.listed.name)
+            guard service == Self.singleService, name != service else { return "# To replace the member's data: \(admin) restore-member \(name)" }
+            // A restore on several machines lists the other members before they have run.
+            let awaitsJoin: Bool = member.listed.clientURLs.isEmpty
+            return awaitsJoin
+                ? "# After a restore, on \(name): \(admin) join" : "# To replace the member's data, on \(name): \(admin) restore-member \(name)"
+        }
     }
 }

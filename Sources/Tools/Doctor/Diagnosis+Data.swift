@@ -19,7 +19,8 @@ extension Diagnosis {
             let right = groups.first { $0.count * 2 > groups.joined().count }
             let wrong = groups.filter { $0 != right }.flatMap { $0 }
             let alarm = hasAlarm("CORRUPT") ? "; the alarm CORRUPT is raised" : ""
-            findings.append(Finding(.hashesDiffer, .critical, wrong, evidence + alarm, cure: cure(right != nil), commands: ["etcdctl alarm disarm"]))
+            let commands: [String] = ["# Only after the member has been replaced: etcdctl alarm disarm"]
+            findings.append(Finding(.hashesDiffer, .critical, wrong, evidence + alarm, cure: cure(right != nil), commands: commands))
         } else if hasAlarm("CORRUPT") {
             let cure =
                 "The members' logs show whose hash differed. Replace that member unless that has been done, then "
@@ -110,10 +111,13 @@ extension Diagnosis {
                 + history + (survey.map { "; " + $0.text(size: words, name: Diagnosis.name(ofKey:)) } ?? "")
         }
 
+        var isMostlyFree: Bool { inUse < counted / 2 }
+
         /// None if it would give up the history for next to nothing.
         var compaction: [String] {
             let isFutile = survey.map { $0.historyBytes < inUse / 20 } ?? false
-            return compactRevision == revision || isFutile ? [] : ["etcdctl compaction --physical \(revision)"]
+            let isNeeded: Bool = compactRevision != revision && !isFutile
+            return isNeeded ? [Diagnosis.savingHistory, "etcdctl compaction --physical \(revision)"] : []
         }
     }
 
@@ -124,8 +128,10 @@ extension Diagnosis {
     private static let historyShare = 0.25
     private static let oldVersionsMax: Int64 = 50_000
     private static let defragmentation = "etcdctl defrag --cluster --command-timeout=10m"
+    static let historyFile: String = "before-compaction.db"
+    static let savingHistory: String = "etcdctl snapshot save " + historyFile
     private static let compactRegularly =
-        "Compact, which discards the old versions, and set --auto-compaction-retention=1h on all members."
+        "Save a snapshot. Then compact, which discards the old versions, and set --auto-compaction-retention=1h on all members."
 
     private static func name(ofKey key: [UInt8]) -> String { String(GoText.quote(key).dropFirst().dropLast()) }
 
@@ -155,6 +161,7 @@ extension Diagnosis {
         for space in spaces where space.quota == nil { omit(.space, for: space.member, "it does not report its quota in its status or its metrics") }
         guard let fullest = spaces.max(by: { ($0.share, $0.counted) < ($1.share, $1.counted) }) else { return }
         let full = spaces.filter { $0.share >= Self.lowSpaceShare }.map(\.member)
+        let freeing: [String] = (fullest.isMostlyFree ? [] : fullest.compaction) + [Self.defragmentation]
         let fragmented = spaces.filter { $0.size > Self.largeBytes && $0.inUse < $0.size / 2 }
         if hasAlarm("NOSPACE"), !lowOnDisk.isEmpty, full.isEmpty {
             let members: [UInt64] = lowOnDisk.map(\.id)
@@ -167,12 +174,11 @@ extension Diagnosis {
             findings.append(Finding(.noSpace, .critical, [], evidence, cure: cure, commands: ["etcdctl alarm disarm"]))
         } else if hasAlarm("NOSPACE") {
             let evidence = "the alarm NOSPACE is raised, so writes are refused; " + fullest.text
-            let commands = fullest.compaction + [Self.defragmentation, "etcdctl alarm disarm"]
+            let commands = freeing + ["etcdctl alarm disarm"]
             findings.append(Finding(.noSpace, .critical, full, evidence, cure: cure(for: fullest), commands: commands))
         } else if !full.isEmpty {
             let severity: Finding.Severity = fullest.share > Self.criticalSpaceShare ? .critical : .warning
-            findings.append(
-                Finding(.lowSpace, severity, full, fullest.text, cure: cure(for: fullest), commands: fullest.compaction + [Self.defragmentation]))
+            findings.append(Finding(.lowSpace, severity, full, fullest.text, cure: cure(for: fullest), commands: freeing))
         } else if let space = spaces.first(where: Self.lacksCompaction) {
             let last = space.secondsSinceCompaction.map { "no compaction for \(Self.time($0)); " } ?? "the history was never compacted; "
             findings.append(Finding(.noCompaction, .warning, [], last + space.text, cure: Self.compactRegularly, commands: space.compaction))
@@ -190,7 +196,8 @@ extension Diagnosis {
 
     /// What loses nothing comes first, then what loses history, then what loses keys.
     private func cure(for space: Space) -> String {
-        if space.inUse < space.counted / 2 { return "Most of the file is free space. Defragment." }
+        if space.isMostlyFree { return "Most of the file is free space. Defragment." }
+        let precaution: String = space.compaction.isEmpty ? "" : "Save a snapshot before you discard anything. "
         let disk =
             space.share < Self.lowSpaceShare
             ? "The quota is not reached: check the free space of the members' disks, and whether an operator has raised the alarm. " : ""
@@ -200,7 +207,7 @@ extension Diagnosis {
                 + "old versions, and set --auto-compaction-retention=1h on all members. Upstream members then need a defragmentation."
             : "Current keys take up the space. Raise --quota-backend-bytes on all members. Otherwise delete keys that are not needed"
                 + (facts.isForConsole ? "" : " (`etcdctl du` shows the largest prefixes)") + ", then compact and defragment."
-        return disk + cure + " See docs/recover/recovery.md, \"No space\"."
+        return precaution + disk + cure + " See docs/recover/recovery.md, \"No space\"."
     }
 
     // MARK: Versions

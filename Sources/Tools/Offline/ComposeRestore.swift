@@ -7,10 +7,7 @@ package enum ComposeRestore {
         guard let compose = ComposeEnvironment(), let data = compose.ofMember["ETCD_DATA_DIR"] else { return }
         let target: String = PathText.absolute(directory)
         guard target.hasPrefix(PathText.absolute(data) + "/") else { return }
-        let advice: String =
-            compose.adminCommand.map { "Run: \($0) restore FILE" }
-            ?? "With single.yml or cluster.yml, run: docker compose run --rm etcd-admin restore --keep-members FILE. With machine.yml, see "
-            + "docs/start/compose-machines.md, \"Restore a snapshot\""
+        let advice: String = "Run: \(compose.adminCommand ?? "etcd-admin") restore --keep-members FILE"
         throw ToolError("without --data-dir, the data would go to \(target), but the member reads \(data). Nothing was changed. \(advice)")
     }
 }

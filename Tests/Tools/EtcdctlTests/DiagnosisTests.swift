@@ -92,12 +92,13 @@ import Testing
         #expect(found(cluster(1)).isEmpty)
     }
 
-    @Test func aSecondVoterThatHasNotStartedIsAWarningWhoseCureIsToTakeItBack() {
+    @Test func aSecondVoterThatHasNotStartedIsAWarningWhoseFirstCommandStartsIt() {
         var facts = cluster(2)
         facts.members[1] = DoctorFacts.Member(listed: .with { ($0.id, $0.peerURLs) = (2, ["http://m2:2830"]) })
         #expect(found(facts) == ["member-down [2]"])
         let finding = Diagnosis(facts).findings[0]
-        #expect(finding.severity == .warning && finding.cure.contains("http://m2:2830") && finding.commands == ["etcdctl member remove 2"])
+        #expect(finding.severity == .warning && finding.cure.contains("http://m2:2830"))
+        #expect(finding.commands == ["systemctl start etcd  # on 2", "# Only if it will never start: etcdctl member remove 2"])
     }
 
     @Test func aLearnerThatRemembersALeaderProvesNoQuorum() {

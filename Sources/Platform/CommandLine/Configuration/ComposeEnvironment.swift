@@ -37,11 +37,11 @@ package struct ComposeEnvironment {
     /// How a command that advice prints begins. Nil for a local process of `make`.
     package var command: String? { ofMember[Self.commandVariable] }
 
-    /// The command that runs the service `admin`. Nil for the files in `compose/examples`, which have no such service.
-    package var adminCommand: String? {
-        guard let command, ofMember.names.contains(Self.ignoredVariable) else { return nil }
-        return command + " run --rm admin"
-    }
+    /// The command that runs the service `etcd-admin`. Nil for a local process of `make`.
+    package var adminCommand: String? { command.map { $0 + " run --rm etcd-admin" } }
+
+    /// False for the files in `compose/examples`, which do not read `compose/.env`.
+    package var isOfRepository: Bool { command != nil && ofMember.names.contains(Self.ignoredVariable) }
 
     package var warnings: [String] {
         let lists: [String] = [Self.ignoredVariable, Self.ignoredVariable + "_TLS"].compactMap { ofMember[$0] }

@@ -29,7 +29,16 @@ const RECOVERY = {
       "sed -i /^ETCD_FORCE_NEW_CLUSTER/d /etc/default/etcd",
     ].join("\n"),
   },
-  container: { start: "docker compose start    # without Compose: docker start CONTAINER" },
+  container: {
+    start: "docker compose start    # without Compose: docker start CONTAINER",
+    force: [
+      "# With the Compose files of etcd-swift. NAME is the survivor's name.",
+      "docker compose run --rm etcd-admin restore --keep-members --with-uncommitted /members/NAME",
+      "docker compose up --detach --wait",
+      "# With machine.yml, then run on each other machine: docker compose run --rm etcd-admin join",
+      "# With other containers: copy the survivor's data directory, and start it once with --force-new-cluster.",
+    ].join("\n"),
+  },
   kubernetes: { start: "kubectl get pods    # then: kubectl describe pod POD" },
 };
 

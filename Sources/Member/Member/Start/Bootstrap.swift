@@ -53,6 +53,7 @@ struct Bootstrap<Peers: RemotePeers> {
             logger.warn("the data directory holds other files and no member yet", ["data-dir": .string(directory.path), "file": .string(name)])
         }
         warnOfNetworkFileSystems(directory)
+        warnOfUnusedVolumes(directory)
         let walDirectory = flags.walDirectory ?? directory.log
         do {
             if try directory.hasRestoreInPlaceOfEarlierLog() {
@@ -100,6 +101,17 @@ struct Bootstrap<Peers: RemotePeers> {
                 "the member's data is on a network file system, whose syncs and locks may be slow or unreliable; use a local disk or a block device",
                 ["path": .string(path), "file-system": .string(kind)])
         }
+    }
+
+    /// A container without any volume is meant to be temporary, and gets no warning.
+    private func warnOfUnusedVolumes(_ directory: DataDirectory) {
+        let isMainProcess: Bool = getpid() == 1 || getppid() == 1
+        guard isMainProcess, ProcessManager.current == .container else { return }
+        let volumes: [String] = ContainerVolumes().unused(byExisting: directory.path).filter { (try? Files.kind($0)) == .directory }
+        guard !volumes.isEmpty else { return }
+        logger.warn(
+            "the data directory is not on a mounted volume, so its data is lost when this container is replaced. Mount the volume there, or set "
+                + "--data-dir", ["data-dir": .string(directory.path), "volumes": .strings(volumes)])
     }
 
     // MARK: A new member

@@ -8,6 +8,7 @@ struct Mount {
     let type: String
     /// Those of the file system, not of the mount.
     let options: [Substring]
+    let isReadOnly: Bool
 
     /// In the order in which they were mounted.
     static func all(in text: String) -> [Mount] {
@@ -16,7 +17,7 @@ struct Mount {
             guard let dash = fields.dropFirst(6).firstIndex(of: "-"), dash + 3 < fields.count else { return nil }
             return Mount(
                 root: unescaped(fields[3]), point: unescaped(fields[4]), type: String(fields[dash + 1]),
-                options: fields[dash + 3].split(separator: ","))
+                options: fields[dash + 3].split(separator: ","), isReadOnly: fields[5].split(separator: ",").contains("ro"))
         }
     }
 

@@ -181,7 +181,7 @@ services:
       retries: 1
       start_period: 1ms
 
-  # Adds and promotes the learner, and restores members: `docker compose run --rm admin --help`.
+  # Saves snapshots, changes members, and restores them: `docker compose run --rm etcd-admin --help`.
   admin: &admin
     <<: *program
     restart: "no"
@@ -209,7 +209,7 @@ services:
     working_dir: /snapshots
     volumes:
       # The folder in which the command is typed. Without a PWD, as with sudo or on Windows, it is the root of the repository.
-      - &snapshots {type: bind, source: "${ETCD_SNAPSHOT_FOLDER:-${PWD:-..}}", target: /snapshots, read_only: true}
+      - &snapshots {type: bind, source: "${ETCD_SNAPSHOT_FOLDER:-${PWD:-..}}", target: /snapshots}
       - etcd0:/members/etcd0
       - etcd1:/members/etcd1
       - etcd2:/members/etcd2

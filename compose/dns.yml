@@ -124,10 +124,13 @@ services:
     extends: {file: common.yml, service: cluster-ready}
     depends_on: {startup-check: {condition: service_healthy}}
 
-  # Runs only on request, with the volumes of all members: `docker compose -f compose/dns.yml run --rm admin --help`.
-  admin:
+  # Runs only on request, with the volumes of all members: `docker compose -f compose/dns.yml run --rm etcd-admin --help`.
+  etcd-admin: &admin
     extends: {file: common.yml, service: admin}
     profiles: [admin]
+
+  # The same service under its shorter name.
+  admin: *admin
 
 volumes:
   etcd0:

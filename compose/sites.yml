@@ -141,7 +141,7 @@ services:
       ETCDCOMPOSE_ROOT_PASSWORD: ${ETCD_ROOT_PASSWORD:-}
       ETCDCTL_ENDPOINTS: *members
       ETCDCTL_USER: ${ETCDCTL_USER:-}
-    # Its files outlive the container, in the folder that `admin` reads. They belong to root, unless `run` gets --user.
+    # Its files outlive the container, in the folder that `etcd-admin` reads. They belong to root, unless `run` gets --user.
     user: "0:0"
     cap_add: [DAC_OVERRIDE]
     security_opt: ["label:disable"]
@@ -149,7 +149,7 @@ services:
     volumes: [{type: bind, source: "${ETCD_SNAPSHOT_FOLDER:-${PWD:-..}}", target: /files}]
     tmpfs: ["/etcd-data"]
 
-  admin:
+  etcd-admin: &admin
     extends: {file: common.yml, service: admin}
     profiles: [admin]
     entrypoint:
@@ -161,6 +161,9 @@ services:
       - --owner=${ETCD_OWNER:-65532:65532}
     environment: {ETCDCTL_ENDPOINTS: *members}
     volumes: ["etcd4:/members/etcd4", "etcd5:/members/etcd5"]
+
+  # The same service under its shorter name.
+  admin: *admin
 
   backup: {extends: {file: backup.yml, service: backup}, profiles: [backup], environment: {ETCD_BACKUP_ENDPOINTS: *members}}
   confd: {extends: {file: confd.yml, service: confd}, profiles: [confd], environment: {CONFD_NODE: *members}}

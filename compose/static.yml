@@ -74,10 +74,13 @@ services:
   startup-check: {extends: {file: common.yml, service: startup-check}}
   cluster-ready: {extends: {file: common.yml, service: cluster-ready}}
 
-  # Runs only on request, with the volumes of all members: `docker compose run --rm admin --help`.
-  admin:
+  # Runs only on request, with the volumes of all members: `docker compose run --rm etcd-admin --help`.
+  etcd-admin: &admin
     extends: {file: common.yml, service: admin}
     profiles: [admin]
+
+  # The same service under its shorter name.
+  admin: *admin
 
 volumes:
   etcd0:

@@ -135,12 +135,15 @@ services:
     extends: {file: common.yml, service: tls-cluster-ready}
     depends_on: {startup-check: {condition: service_healthy}}
 
-  # Runs only on request, with the volumes of all members: `docker compose -f compose/tls-discovery.yml run --rm admin --help`.
-  admin:
+  # Runs only on request, with the volumes of all members: `docker compose -f compose/tls-discovery.yml run --rm etcd-admin --help`.
+  etcd-admin: &admin
     extends: {file: common.yml, service: tls-admin}
     profiles: [admin]
     # A restored cluster gets the same token.
     environment: {ETCD_DISCOVERY: *token}
+
+  # The same service under its shorter name.
+  admin: *admin
 
   backup: {extends: {file: tls.yml, service: backup}, profiles: [backup]}
   confd: {extends: {file: tls.yml, service: confd}, profiles: [confd]}

@@ -143,10 +143,13 @@ services:
     extends: {file: common.yml, service: tls-cluster-ready}
     depends_on: {startup-check: {condition: service_healthy}}
 
-  # Runs only on request, with the volumes of all members: `docker compose -f compose/tls-dns.yml run --rm admin --help`.
-  admin:
+  # Runs only on request, with the volumes of all members: `docker compose -f compose/tls-dns.yml run --rm etcd-admin --help`.
+  etcd-admin: &admin
     extends: {file: common.yml, service: tls-admin}
     profiles: [admin]
+
+  # The same service under its shorter name.
+  admin: *admin
 
   backup: {extends: {file: tls.yml, service: backup}, profiles: [backup]}
   confd: {extends: {file: tls.yml, service: confd}, profiles: [confd]}

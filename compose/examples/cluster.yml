@@ -7,16 +7,15 @@
 #
 # Clients connect to etcd:2379 from containers, and to 127.0.0.1:2379 from this machine. `make image` in a clone of etcd-swift builds the image.
 #
-# To add the fourth member as a learner, and then give it a vote with the ID that the first command prints:
+# To add the fourth member as a learner, and then give it a vote:
 #
-#   docker compose exec etcd0 etcdctl member add etcd3 --learner --peer-urls http://etcd3:2380
-#   docker compose exec etcd0 etcdctl member promote ID
+#   docker compose run --rm etcd-admin add-learner etcd3
+#   docker compose run --rm etcd-admin promote etcd3
 #
 # For a fifth member, copy the service etcd3 and its volume as etcd4, and list etcd4 after etcd3 in the service etcd-admin. Run `up` again, and
 # add etcd4 in the same way.
 #
-# To replace a member that has lost its data, run `docker compose rm --stop --force etcd1`, `docker volume rm PROJECT_etcd1` and
-# `etcdctl member remove ID`. Then run `up`, and add the member as above.
+# To replace a member that has lost its data, run `docker compose run --rm etcd-admin restore-member etcd1`, and then `up`.
 
 x-member: &member
   image: etcd-swift:latest
@@ -90,7 +89,7 @@ services:
 
   # Runs only on demand. A restore checks the snapshot first, and keeps the old data. See docs/recover/compose-restore.md in etcd-swift.
   #
-  #   back up:  docker compose exec etcd0 etcdctl snapshot save /tmp/backup.db && docker compose cp etcd0:/tmp/backup.db backup.db
+  #   back up:  docker compose run --rm etcd-admin save backup.db
   #   restore:  docker compose run --rm etcd-admin restore --keep-members backup.db && docker compose up --detach --wait
   #   rebuild one member:  docker compose run --rm etcd-admin restore-member etcd1 backup.db && docker compose up --detach --wait
   etcd-admin:
@@ -102,7 +101,7 @@ services:
       --endpoints etcd0:2379,etcd1:2379,etcd2:2379 --data-dirs /members --no-wal-dir --owner 65532
     user: root
     working_dir: /snapshots
-    volumes: ["${PWD:-.}:/snapshots:ro", "etcd0:/members/etcd0", "etcd1:/members/etcd1", "etcd2:/members/etcd2", "etcd3:/members/etcd3"]
+    volumes: ["${PWD:-.}:/snapshots", "etcd0:/members/etcd0", "etcd1:/members/etcd1", "etcd2:/members/etcd2", "etcd3:/members/etcd3"]
 
 volumes:
   etcd0:

@@ -6,7 +6,7 @@
 #   ETCD_INITIAL_CLUSTER=m1=http://10.0.0.1:2380,m2=http://10.0.0.2:2380,m3=http://10.0.0.3:2380
 #   ETCD_AUTO_COMPACTION_RETENTION=1h
 #
-# Then run `docker compose up --detach --wait` on each machine. A member that is not in ETCD_INITIAL_CLUSTER waits until `etcdctl member add`.
+# Then run `docker compose up --detach --wait` on each machine. A member that is not in ETCD_INITIAL_CLUSTER waits until it is added.
 #
 # Without TLS, everybody who reaches the ports 2379 and 2380 can change all data. docs/start/compose-machines.md in etcd-swift covers TLS, the
 # image, and how to back up and restore the cluster or one member.
@@ -17,7 +17,7 @@ services:
     stop_grace_period: 30s
     # The member listens on the machine's own address, so the machine's firewall applies.
     network_mode: host
-    # etcd-admin looks for the data under the member's name.
+    # `etcd-admin --data-dirs /members` looks for the data under the member's name.
     volumes: ["etcd:/etcd-data", "etcd:/members/${ETCD_NAME}"]
     # .env can have any other setting of a member, such as ETCD_ROOT_PASSWORD. Without a retention there, old revisions fill the quota.
     env_file: .env
@@ -38,7 +38,23 @@ services:
     security_opt: ["no-new-privileges:true"]
     logging: {driver: json-file, options: {max-size: 10m, max-file: "5"}}
 
+  # Runs only on demand, with the member's settings: `docker compose run --rm etcd-admin --help`. If you mount the member's data or certificates
+  # from elsewhere, mount them here too.
+  etcd-admin:
+    <<: *member
+    profiles: [etcd-admin]
+    restart: "no"
+    healthcheck: {disable: true}
+    entrypoint: etcd-admin --owner 65532
+    # It reads a snapshot that only its owner may read, and gives the restored files to the member's user.
+    user: "0:0"
+    cap_add: [CHOWN, DAC_OVERRIDE, FOWNER]
+    security_opt: ["no-new-privileges:true", "label:disable"]
+    working_dir: /snapshots
+    volumes: ["${PWD:-.}:/snapshots", "etcd:/etcd-data", "etcd:/members/${ETCD_NAME}", "./certificates:/etc/etcd:ro"]
+
   # With COMPOSE_PROFILES=backup in .env, saves a verified snapshot every hour in the folder backups, which user 65532 must own.
+  # To let Prometheus scrape it from another machine, add ETCD_BACKUP_LISTEN_URLS=http://0.0.0.0:8089 to .env.
   etcd-backup:
     <<: *member
     profiles: [backup]

@@ -36,16 +36,16 @@ services:
 
   # Runs only on demand. A restore checks the snapshot first, and keeps the old data. See docs/recover/compose-restore.md in etcd-swift.
   #
-  #   back up:  docker compose exec etcd etcdctl snapshot save /tmp/backup.db && docker compose cp etcd:/tmp/backup.db backup.db
+  #   back up:  docker compose run --rm etcd-admin save backup.db
   #   restore:  docker compose run --rm etcd-admin restore backup.db && docker compose up --detach --wait
   etcd-admin:
     image: etcd-swift:latest
     profiles: [etcd-admin]
     entrypoint: etcd-admin --founders etcd=http://localhost:2380 --endpoints etcd:2379 --data-dirs /members --no-wal-dir --owner 65532
-    environment: {NO_PROXY: "*"}
+    environment: {NO_PROXY: "*", ETCD_ROOT_PASSWORD: null, ETCDCOMPOSE_COMMAND: docker compose}
     user: root
     working_dir: /snapshots
-    volumes: ["${PWD:-.}:/snapshots:ro", "etcd:/members/etcd"]
+    volumes: ["${PWD:-.}:/snapshots", "etcd:/members/etcd"]
 
 volumes:
   etcd:

@@ -18,7 +18,8 @@ from topology import ROOT, Place, Topology
 
 # Of all files that these verbs know, beside those of the members. Another project of the same name may have more.
 SERVICES: tuple[str, ...] = (
-    "proxy", "admin", "backup", "certificates", "cluster-ready", "confd", "discovery", "dns", "grafana", "metad", "prometheus", "startup-check")
+    "proxy", "admin", "etcd-admin", "backup", "certificates", "cluster-ready", "confd", "discovery", "dns", "grafana", "metad", "prometheus",
+    "startup-check")
 VOLUMES: tuple[str, ...] = ("authority", "certificates", "confd", "discovery", "grafana", "prometheus")
 # A member that has failed at each start for so long is reported.
 FAILING_SECONDS_MAX: int = 15

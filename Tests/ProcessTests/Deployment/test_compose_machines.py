@@ -3,6 +3,7 @@
 import concurrent.futures
 import contextlib
 import dataclasses
+import json
 import shutil
 import subprocess
 
@@ -75,16 +76,27 @@ def follow(machines, *sections, edit=str):
     for section in sections:
         for written in manual.procedures()[f"{PAGE}#{section}"]:
             command = dataclasses.replace(written, text=edit(written.text), shown=edit(written.shown))
-            for machine in map(machines.get, command.machines):
+            # The third engine also plays the machine that replaces m3.
+            for machine in [machines["m3" if name == "m4" else name] for name in command.machines]:
                 if manual.REPEATABLE.search(command.text):
                     until(lambda command=command, machine=machine: is_done(command, machine), machine.logs, pause=1)
                 else:
                     assert is_done(command, machine), command.text
 
 
-def spread_backup(machines):
-    for name in NAMES[1:]:
-        shutil.copy(machines["m1"].folder / "backup.db", machines[name].folder)
+def replace_m3(machines):
+    machines["m3"].do("docker compose kill && docker compose down --volumes")
+    machines["m3"].do("ip address replace 10.0.0.4/24 dev lan && sed -i 's/NAME=m3/NAME=m4/; s/IP=10.0.0.3/IP=10.0.0.4/' .env")
+    follow(machines, "replace-or-add-a-machine")
+
+
+def undo_restore(machines, cluster):
+    follow(machines, "undo-a-restore", edit=lambda text: text.replace("8fd95ce30f013867", cluster))
+
+
+def cluster_id(machine):
+    status = until(lambda: machine.do("docker compose exec etcd etcdctl endpoint status -w json 2>/dev/null"), machine.logs, pause=1)
+    return f"{json.loads(status)[0]['Status']['header']['cluster_id']:x}"
 
 
 def save_as_on_windows(file, added_line):
@@ -101,14 +113,13 @@ def test_a_cluster_moves_from_one_machine_to_three_and_survives_the_loss_of_one(
     first = machines["m1"]
     first.do("cd ../etcd-swift && docker compose up --detach --wait && etcdctl put moved yes")
     follow(machines, "name-the-members", "move-a-cluster-from-one-machine")
-    spread_backup(machines)
     for machine in machines.values():
         save_as_on_windows(machine.folder / ".env", "NOTE=not (valid) in a shell")
     follow(machines, "restore-a-snapshot")
     assert [read(machine, "moved") for machine in machines.values()] == ["yes"] * 3
-    follow(machines, "replace-or-add-a-machine")
+    replace_m3(machines)
     first.do("docker compose kill")
-    until(lambda: machines["m2"].do("etcdctl --endpoints 10.0.0.1:2379,10.0.0.3:2379 put after loss"), machines["m3"].logs, pause=1)
+    until(lambda: machines["m2"].do("etcdctl --endpoints 10.0.0.1:2379,10.0.0.4:2379 put after loss"), machines["m3"].logs, pause=1)
     assert read(machines["m3"], "moved") == "yes"
 
 
@@ -122,6 +133,13 @@ def test_a_new_cluster_starts_with_tls_and_a_password(machines, tmp_path):
         save_as_on_windows(machine.folder / ".env", "ETCD_ROOT_PASSWORD=k9(x>backup.db word")
     follow(machines, "add-tls", "start-the-members")
     assert read(machines["m3"], "hello") == "world"
+    follow(machines, "back-up")
+    machines["m1"].do("docker compose exec etcd etcdctl put hello later")
+    earlier = cluster_id(machines["m1"])
+    follow(machines, "restore-a-snapshot")
+    assert read(machines["m3"], "hello") == "world"
+    undo_restore(machines, earlier)
+    assert read(machines["m3"], "hello") == "later"
     machines["m1"].refused("etcdctl --endpoints https://10.0.0.2:2379 --cacert certificates/ca.pem --command-timeout 1s get hello")
 
 
@@ -174,26 +192,23 @@ def test_a_cluster_with_a_password_and_a_replaced_machine_is_backed_up_and_resto
         issue_certificates("certificates")
         follow(machines, "add-tls", edit=lambda text: text.replace("m3", "m3,m4"))
     follow(machines, "start-the-members")
-    third.do("ip address replace 10.0.0.4/24 dev lan && sed -i 's/NAME=m3/NAME=m4/; s/IP=10.0.0.3/IP=10.0.0.4/; s|/m3|/m4|' .env")
-    follow(machines, "replace-or-add-a-machine", edit=lambda text: text if "remove" in text else with_m4(text).replace("http:", f"{scheme}:"))
+    replace_m3(machines)
     follow(machines, "back-up", "schedule-backups")
     put("later")
 
     (first.folder / "backup.db").rename(tmp_path / "intact.db")
-    for machine in machines.values():
-        (machine.folder / "backup.db").write_bytes((tmp_path / "intact.db").read_bytes()[:-1000])
-    with pytest.raises(AssertionError, match="snapshot restore"):
-        follow(machines, "restore-a-snapshot", edit=with_m4)
+    (first.folder / "backup.db").write_bytes((tmp_path / "intact.db").read_bytes()[:-1000])
+    with pytest.raises(AssertionError, match="backup.db is incomplete"):
+        follow(machines, "restore-a-snapshot")
     assert_all_have("later")
 
     shutil.copy(tmp_path / "intact.db", first.folder / "backup.db")
-    spread_backup(machines)
-    follow(machines, "restore-a-snapshot", edit=with_m4)
-    assert_all_have("world")
-    follow(machines, "undo-a-restore")
-    assert_all_have("later")
-    follow(machines, "restore-a-snapshot", "undo-a-restore", edit=lambda text: with_m4(text).replace("restore-1", "restore-again"))
-    assert_all_have("later")
+    earlier = cluster_id(first)
+    for _ in range(2):
+        follow(machines, "restore-a-snapshot")
+        assert_all_have("world")
+        undo_restore(machines, earlier)
+        assert_all_have("later")
     follow(machines, "restore-one-member", edit=with_m4)
     assert_all_have("later")
     third.do("docker compose down --volumes")
@@ -204,8 +219,6 @@ def test_a_cluster_with_a_password_and_a_replaced_machine_is_backed_up_and_resto
     for machine in (second, third):
         machine.do("docker compose kill && docker compose down --volumes")
     follow(machines, "a-majority-is-lost")
-    spread_backup(machines)
-    follow(machines, "restore-a-snapshot", edit=lambda text: with_m4(text).replace("restore-1", "restore-2"))
     assert_all_have("last")
 
     if scheme == "https":

@@ -8,7 +8,7 @@ extension MemberDirectories {
     func keptFolder(_ member: String) -> String { path(member) + "/.before-restore" }
 
     /// An operator who restores by hand renames the folder `member` in this way.
-    private static func isRenamedByHand(_ name: String) -> Bool { name.hasPrefix("member.before-") || name.hasPrefix("member.after-") }
+    private static func isRenamedByHand(_ name: String) -> Bool { ["member.before-", "member.after-", "member.~"].contains(where: name.hasPrefix) }
 
     /// The folder that is removed with the copy.
     func keptEntry(_ member: String, _ name: String) -> String { "\(Self.isRenamedByHand(name) ? path(member) : keptFolder(member))/\(name)" }

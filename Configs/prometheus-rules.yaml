@@ -38,7 +38,9 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.job }} will stop accepting writes if one more member fails"
+          summary: >-
+            {{ $labels.job }} will stop accepting writes if one more member fails
+            {{- range printf "up{job=%q} == 0" $labels.job | query | sortByLabel "instance" }}; {{ .Labels.instance }} is down{{ end }}
           action: Do not restart or upgrade any running member. Find the missing member with `etcdctl cluster status`, and start or replace it.
 
   - name: etcd
@@ -51,19 +53,35 @@ groups:
         for: 20m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} member(s) of {{ $labels.job }} are down, or the others cannot reach them"
+          summary: >-
+            {{ $value }} member(s) of {{ $labels.job }} are down, or the others cannot reach them
+            {{- range printf "up{job=%q} == 0" $labels.job | query | sortByLabel "instance" }}; {{ .Labels.instance }} is down{{ end }}
+            {{- range printf "sum by (To) (rate(etcd_network_peer_sent_failures_total{job=%q}[2m])) > 0.01" $labels.job | query }}; member
+            {{ .Labels.To }} cannot be reached{{ end }}
           action: Read the log of the member that is down, and start the member. If its disk is lost, see docs/recover/recovery.md#replace-a-member.
 
-      # A target that is down keeps its last role for a day. Where members list their peers, a majority of voters with a leader overrules the targets.
+      # A target that is down keeps its last role for a day. One that answers without a member's metrics is waiting to be added.
+      - record: instance:etcd_voter:up
+        expr: |
+          up{job=~".*etcd.*"}
+          unless on (job, instance) last_over_time(etcd_server_is_learner[1d]) == 1
+          unless on (job, instance) (
+            max_over_time(up{job=~".*etcd.*"}[1d]) == 1
+            and on (job) last_over_time(etcd_server_has_leader[1d])
+            unless on (job, instance) last_over_time(etcd_server_has_leader[1d])
+          )
+
+      # Where members list their peers, a majority of voters with a leader overrules the targets.
       - alert: etcdInsufficientMembers
         expr: |
-          sum by (job) (up{job=~".*etcd.*"} == bool 1 unless on (job, instance) last_over_time(etcd_server_is_learner[1d]) == 1)
-          < (count by (job) (up{job=~".*etcd.*"} unless on (job, instance) last_over_time(etcd_server_is_learner[1d]) == 1) + 1) / 2
+          sum by (job) (instance:etcd_voter:up) < (count by (job) (instance:etcd_voter:up) + 1) / 2
           unless on (job) (job:etcd_tolerated_failures:count >= 0 and on (job) etcd_network_known_peers)
         for: 3m
         labels: {severity: critical}
         annotations:
-          summary: "only {{ $value }} voter(s) of {{ $labels.job }} are up: the cluster cannot accept writes"
+          summary: >-
+            only {{ $value }} voter(s) of {{ $labels.job }} are up: the cluster cannot accept writes
+            {{- range printf "up{job=%q} == 0" $labels.job | query | sortByLabel "instance" }}; {{ .Labels.instance }} is down{{ end }}
           action: Start the missing members. Restore a snapshot only if a majority of the members is permanently lost. See docs/recover/recovery.md#no-leader.
 
       - alert: etcdNoLeader
@@ -75,6 +93,27 @@ groups:
           action: >-
             If the other members have a leader, check the peer certificates and this member's connections to them on port 2380. Otherwise see
             docs/recover/recovery.md#no-leader.
+
+      # Every member reports every alarm, with the ID of the member that it is about.
+      - alert: etcdCorruptAlarm
+        expr: max by (job, server_id) (etcd_debugging_server_alarms{job=~".*etcd.*", alarm_type="CORRUPT"}) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            {{ $labels.job }} rejects writes because of the alarm CORRUPT for member {{ $labels.server_id }}
+            {{- range printf "etcd_server_id{job=%q, server_id=%q}" $labels.job $labels.server_id | query }} at {{ .Labels.instance }}{{ end }}
+          action: Run `etcdctl doctor`, which shows whose data differs. Do not disarm the alarm before you have replaced that member.
+
+      - alert: etcdNoSpaceAlarm
+        expr: max by (job, server_id) (etcd_debugging_server_alarms{job=~".*etcd.*", alarm_type="NOSPACE"}) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            {{ $labels.job }} rejects writes because of the alarm NOSPACE for member {{ $labels.server_id }}
+            {{- range printf "etcd_server_id{job=%q, server_id=%q}" $labels.job $labels.server_id | query }} at {{ .Labels.instance }}{{ end }}
+          action: Run `etcdctl doctor`, which shows what uses the space. See docs/recover/recovery.md#no-space.
 
       - alert: etcdHighNumberOfLeaderChanges
         expr: max by (job) (increase(etcd_server_leader_changes_seen_total{job=~".*etcd.*"}[15m])) >= 4
@@ -220,6 +259,17 @@ groups:
           action: >-
             The proxy's log gives the reason for each member. If the cluster is healthy, check the proxy's endpoints and certificates
             (docs/operate/proxy.md).
+
+      # A service without the gauge retries at least every five minutes, so its counter shows the same.
+      - alert: etcdBackupFailing
+        expr: |
+          max by (job, instance) (etcd_backup_failing) == 1
+          or sum by (job, instance) (increase(etcd_backup_failures_total[7m])) > 0 unless on (job, instance) etcd_backup_failing
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "every backup attempt of {{ $labels.instance }} has failed for 10 minutes"
+          action: Find the cause with `etcdctl doctor`, or in the log of `etcd-backup`. The service retries automatically.
 
       # Without any backup the age is infinite.
       - alert: etcdBackupTooOld

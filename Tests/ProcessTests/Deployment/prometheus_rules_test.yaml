@@ -553,3 +553,49 @@ tests:
         eval_time: 10m
         exp_samples:
           - {labels: '{instance="old", severity="warning"}', value: 1}
+
+  - name: failing backups and alarms are reported soon, with the member's name, and only for the selected cluster
+    interval: 1m
+    input_series:
+      - {series: 'etcd_server_id{job="etcd", instance="a", server_id="1"}', values: 1x30}
+      - {series: 'etcd_server_id{job="etcd-other", instance="o", server_id="2"}', values: 1x30}
+      - {series: 'etcd_debugging_server_alarms{job="etcd", instance="a", server_id="1", alarm_type="CORRUPT"}', values: 1x30}
+      - {series: 'etcd_debugging_server_alarms{job="etcd-other", instance="o", server_id="2", alarm_type="NOSPACE"}', values: 1x30}
+      - {series: 'etcd_backup_failing{job="backup", instance="ours"}', values: 1x30}
+      - {series: 'etcd_swift_cluster_member{job="backup", instance="ours", server_id="1"}', values: 1x30}
+      - {series: 'etcd_backup_failing{job="backup", instance="theirs"}', values: 1x30}
+      - {series: 'etcd_swift_cluster_member{job="backup", instance="theirs", server_id="2"}', values: 1x30}
+      - {series: 'etcd_backup_failures_total{job="backup", instance="older", reason="storage"}', values: 0 1x4 2x4 3x4 4x4}
+      - {series: 'etcd_backup_failures_total{job="backup", instance="once", reason="storage"}', values: 0 1x30}
+    promql_expr_test:
+      - expr: count by (alertname, job, instance) (ALERTS{alertstate="firing"} unless on (job) last_over_time(etcd_server_id{job!="etcd"}[1d]) unless on (job, instance) (last_over_time(etcd_swift_cluster_member[1d]) unless on (job, instance) (last_over_time(etcd_swift_cluster_member[1d]) and on (server_id) last_over_time(etcd_server_id{job="etcd"}[1d]))))
+        eval_time: 14m
+        exp_samples:
+          - {labels: '{alertname="etcdCorruptAlarm", job="etcd"}', value: 1}
+          - {labels: '{alertname="etcdBackupFailing", job="backup", instance="ours"}', value: 1}
+          - {labels: '{alertname="etcdBackupFailing", job="backup", instance="older"}', value: 1}
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: etcdNoSpaceAlarm
+        exp_alerts:
+          - exp_labels: {job: etcd-other, server_id: "2", severity: critical}
+            exp_annotations:
+              summary: etcd-other rejects writes because of the alarm NOSPACE for member 2 at o
+              action: Run `etcdctl doctor`, which shows what uses the space. See docs/recover/recovery.md#no-space.
+
+  - name: a member that waits to be added is no voter
+    interval: 1m
+    input_series:
+      - {series: 'up{job="etcd", instance="a"}', values: 1x30}
+      - {series: 'up{job="etcd", instance="b"}', values: 0x30}
+      - {series: 'up{job="etcd", instance="c"}', values: 0x30}
+      - {series: 'up{job="etcd", instance="waiting"}', values: 1x30}
+      - {series: 'etcd_server_has_leader{job="etcd", instance="a"}', values: 0x30}
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: etcdInsufficientMembers
+        exp_alerts:
+          - exp_labels: {job: etcd, severity: critical}
+            exp_annotations:
+              summary: "only 1 voter(s) of etcd are up: the cluster cannot accept writes; b is down; c is down"
+              action: Start the missing members. Restore a snapshot only if a majority of the members is permanently lost. See docs/recover/recovery.md#no-leader.

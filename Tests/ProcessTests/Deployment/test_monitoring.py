@@ -71,7 +71,7 @@ def test_the_alert_rules_are_valid_and_fire_when_they_should():
 
 def test_every_metric_of_the_alert_rules_exists(monitored, observed):
     rules = "\n".join(line for line in RULES.read_text().splitlines() if not line.strip().startswith(("#", "action:", "summary:", "- alert:")))
-    named = set(re.findall(r"(?<!job:)\b(?:etcd|confd|grpc|process|os)_\w+", rules)) - {"grpc_service", "grpc_method", "grpc_code", "grpc_type"}
+    named = set(re.findall(r"(?<!job:)(?<!instance:)\b(?:etcd|confd|grpc|process|os)_\w+", rules)) - {"grpc_service", "grpc_method", "grpc_code", "grpc_type"}
     cluster, proxy, backup, _ = observed
     text = scrape(monitored) + proxy.get("/proxy/metrics")[2] + scrape(backup)
     with ConfdWithPages(cluster.members[0].address) as confd, Metad() as metad:

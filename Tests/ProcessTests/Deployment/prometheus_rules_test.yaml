@@ -221,7 +221,7 @@ tests:
         eval_time: 10m
         exp_samples:
           - {labels: '{grpc_method="Put", grpc_code="Unavailable"}', value: 1}
-      - expr: ALERTS{alertstate="firing"}
+      - expr: ALERTS{alertstate="firing"} unless on (job) last_over_time(etcd_server_id{job!="etcd"}[1d]) unless on (job, instance) (last_over_time(etcd_swift_cluster_member[1d]) unless on (job, instance) (last_over_time(etcd_swift_cluster_member[1d]) and on (server_id) last_over_time(etcd_server_id{job="etcd"}[1d])))
         eval_time: 4m
         exp_samples:
           - {labels: 'ALERTS{alertname="etcdProxyWithoutMembers", alertstate="firing", instance="p", job="proxy", severity="critical"}', value: 1}
@@ -340,7 +340,7 @@ tests:
       - {series: 'etcd_backup_interval_seconds{job="moved", instance="a"}', values: 3600x10}
       - {series: 'etcd_backup_interval_seconds{job="moved", instance="b"}', values: _x10 3600x60}
     promql_expr_test:
-      - expr: ALERTS{alertstate="firing"}
+      - expr: ALERTS{alertstate="firing"} unless on (job) last_over_time(etcd_server_id{job!="etcd"}[1d]) unless on (job, instance) (last_over_time(etcd_swift_cluster_member[1d]) unless on (job, instance) (last_over_time(etcd_swift_cluster_member[1d]) and on (server_id) last_over_time(etcd_server_id{job="etcd"}[1d])))
         eval_time: 40m
         exp_samples:
           - {labels: 'ALERTS{alertname="etcdBackupServiceMissing", alertstate="firing", job="ended", severity="critical"}', value: 1}

@@ -78,7 +78,7 @@ struct Machine {
         guard let loop = try? EventLoop() else { return [] }
         let client = PooledHTTPClient(loop, dialer: dialer)
         defer { client.close() }
-        let timeout: Interval = max(.seconds(2), settings.peerDialTimeout)
+        let timeout: Interval = .seconds(1) + settings.electionTimeout
         var request = HTTP1ClientRequest("GET", "/members")
         request.lookupTimeout = timeout
         request.connectTimeout = timeout

@@ -1,6 +1,7 @@
 import EtcdBase
 import EtcdWire
 import Replica
+import Raft
 import Testing
 
 @Suite struct PromotionTests {

@@ -10,7 +10,7 @@ from etcdtest.waiting import PATIENCE, until
 
 
 def examine(member) -> dict:
-    command = [paths.ETCDCTL, "--endpoints", member.address, "doctor", "--observe=200ms", "-w", "json"]
+    command = [paths.ETCDCTL, "--endpoints", member.address, "doctor", "--observe=500ms", "-w", "json"]
     return json.loads(subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE, check=False).stdout)
 
 

@@ -293,6 +293,7 @@ def test_a_restore_that_is_interrupted_later_is_finished(admin, three):
         os.close(writer)
         until((three.members[0].data / ".before-restore").exists, "the restore replaces the data")
         restore.terminate()
+        assert "has revision 2, 1 key" in restore.stderr.readline()
         assert "it is being finished" in restore.stderr.readline()
         assert "Restored m1" in printed.read() and restore.wait() == 0
     admin.restart(*three.members)

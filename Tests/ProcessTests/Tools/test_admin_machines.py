@@ -7,6 +7,7 @@ import grpc
 import pytest
 
 from etcdtest import paths, utl
+from etcdtest.pair import http
 from etcdtest.server import Server
 from etcdtest.waiting import until
 
@@ -43,6 +44,11 @@ class Machines:
     def check_serve(self, value, members=None):
         for member in members or self.members:
             assert until(lambda member=member: member.get(b"key"), member.log) == value
+
+
+def wait_listed(member):
+    """The member answers at its peer URL also without a leader."""
+    until(lambda: http(f"{member.peer_url}/members")[0] == 200, member.log)
 
 
 @pytest.fixture
@@ -89,7 +95,7 @@ def test_a_skipped_restore_a_second_file_and_the_wrong_machine_change_nothing(ma
     assert "run this command on the machine of" in machines.run(m2, "restore-member", "m3", code=128).stderr
     other = machines.save("other.db")
     machines.change(m1, "restore", snapshot)
-    until(lambda: m1.call("Status"), m1.log)
+    wait_listed(m1)
     assert "run join here" in machines.run(m2, "restore", other, code=1).stderr
     assert "run join on the others" in machines.run(m1, "join", code=1).stderr
     assert machines.run(m2, "kept").stdout == ""
@@ -104,7 +110,7 @@ def test_two_restores_that_have_not_seen_each_other_wait_for_a_decision(machines
     m1.wait_exit()
     m1.spawn()
     for member in (m1, m2):
-        until(lambda member=member: member.call("Status"), member.log)
+        wait_listed(member)
     assert "different restores are waiting" in machines.run(m3, "join", code=1).stderr
     machines.change(m1, "join")
     machines.check_serve(b"later", [m1, m2])

@@ -17,8 +17,8 @@ def test_a_tool_reads_the_database_of_a_member_with_its_own_process_id(tmp_path)
         try:
             put = [paths.ETCDCTL, f"--endpoints={client}", f"--command-timeout={PATIENCE}s", "put", "key", "value"]
             utl.run(*put)
-            assert "No custom content" in utl.run(*AS_PROCESS_ONE, paths.ETCDUTL, "check", "v2store", data).stdout
-            backup = [*AS_PROCESS_ONE, paths.ETCDUTL, "backup", data, f"--backup-dir={tmp_path}/copy", "--with-v3=false"]
+            assert "No custom content" in utl.run(*AS_PROCESS_ONE, paths.OUR_UTL, "check", "v2store", data).stdout
+            backup = [*AS_PROCESS_ONE, paths.OUR_UTL, "backup", data, f"--backup-dir={tmp_path}/copy", "--with-v3=false"]
             utl.run(*backup)
             assert (tmp_path / "copy/member/wal").is_dir()
             assert "exists" in utl.run(*backup, code=1).stderr

@@ -75,6 +75,8 @@ def test_a_full_quota_a_lost_volume_and_a_lost_majority(reader):
     notice = until(lambda: checkout.do("docker logs etcd-proxy-1 2>/dev/null"), checkout.logs)
     assert "NOSPACE" in notice and "is ready" not in notice
     report = checkout.refused(notice.partition("the fix:")[2].strip() + " --observe 1s")
+    first_command = next(line for line in report.splitlines() if line.strip().startswith("docker compose"))
+    checkout.do(f"{first_command} && etcdutl snapshot status before-compaction.db")
     checkout.do(next(line for line in report.splitlines() if "etcdctl defrag" in line))
     reader.recover("The quota is full")
 

@@ -66,6 +66,13 @@ def cure(at, finding: dict, typed: str = "") -> str:
     return "".join(following.run(command, *at, typed=typed) for command in finding["commands"])
 
 
+def follow_last_resort(at, finding: dict) -> None:
+    """Pasting the commands must not run the last one, which is a comment of the form `# CONDITION: COMMAND`."""
+    condition, _, command = finding["commands"][-1].partition(": ")
+    assert condition.startswith("# Only ")
+    following.run(command, *at)
+
+
 def serves(member) -> None:
     assert until(lambda: member.get(b"key"), member.log_tail).startswith(SECRET)
     following.write(member, {b"afterwards": b"1"})
@@ -133,7 +140,7 @@ def test_members_that_are_lost_one_after_the_other(clusters, kind):
 
     following.write(m1, {b"key": SECRET})
     cluster.announce(kind, learner=True)
-    cure([m1], finds([m1], {"member-down": ""})["findings"]["member-down"])
+    follow_last_resort([m1], finds([m1], {"member-down": ""})["findings"]["member-down"])
     assert len(m1.call("MemberList").members) == 3
 
     m3.freeze()
@@ -332,7 +339,7 @@ def test_a_member_with_a_changed_value_is_named(clusters, kind):
     m2.close()
     cluster.wait_health()
     successor = cluster.join(kind)
-    cure([m1], found)
+    follow_last_resort([m1], found)
     serves(successor)
     cluster.same_hash()
 

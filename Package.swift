@@ -108,7 +108,7 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "EtcdCoordination", "EtcdHTTP", "CommandLine", "Kubernetes", "EtcdClientCore",
             "MemberFlags",
-            "MVCC", "Cluster", "Auth", "DataFiles", "Archives", "Offline", "EtcdutlCommands", "CEtcdSystem",
+            "MVCC", "Auth", "DataFiles", "Archives", "Offline", "EtcdutlCommands", "CEtcdSystem",
             "StoreV2", "Gateway", "Service", "APIV2", "Doctor", "Console", "Exports",
         ]
     ),

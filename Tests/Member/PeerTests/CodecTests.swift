@@ -11,7 +11,11 @@ struct CodecTests {
             kind, from: MemberID(0x8e9e_05c5_2164_694d), to: MemberID(2), term: Term(300), logTerm: Term(299), index: LogIndex(70_000),
             commit: LogIndex(69_999), reject: kind == .appendResponse, rejectHint: LogIndex(5), context: Bytes("ctx"))
         switch kind {
-        case .append, .proposal: message.entries = CodecTests.entries(from: 70_001, count: 3, term: 300)
+        case .append:
+            message.entries = CodecTests.entries(from: 70_001, count: 3, term: 300)
+            message.rejectHint = .zero
+            message.detail = .checksumOfPrevious(5)
+        case .proposal: message.entries = CodecTests.entries(from: 70_001, count: 3, term: 300)
         case .voteResponse, .preVoteResponse:
             // These two are not sent.
             message.index = .zero

@@ -1,8 +1,8 @@
-import Cluster
 import CommandLine
 import EtcdBase
 import EtcdHTTP
 import EtcdPlatform
+import EtcdWire
 import MemberFlags
 import Offline
 
@@ -14,9 +14,9 @@ struct Machine {
     struct Answer {
         let url: TransportURL
         let cluster: ClusterID
-        let members: [ClusterMember]
+        let members: [Etcdserverpb.Member]
 
-        var sender: ClusterMember? { members.first { $0.peerURLs.contains(url.text) } }
+        var sender: Etcdserverpb.Member? { members.first { $0.peerURLs.contains(url.text) } }
     }
 
     let settings: EtcdConfiguration
@@ -56,11 +56,11 @@ struct Machine {
     }
 
     /// By address, because a member has no name before it has started.
-    func isOwn(_ listed: ClusterMember) -> Bool { settings.advertisePeerURLs.contains { listed.peerURLs.contains($0.text) } }
+    func isOwn(_ listed: Etcdserverpb.Member) -> Bool { settings.advertisePeerURLs.contains { listed.peerURLs.contains($0.text) } }
 
     /// The peer URLs of the initial members and of those in this member's log, and this member's own.
     var knownURLs: [TransportURL] {
-        let logged: [String] = ((try? directories())?.newestMembers ?? []).flatMap(\.peerURLs)
+        let logged: [String] = ((try? directories())?.loggedMembers ?? []).flatMap(\.peerURLs)
         let all: [TransportURL] = settings.initialCluster.flatMap(\.peerURLs) + logged.compactMap { try? TransportURL($0) }
         return Set(all + settings.advertisePeerURLs).ordered { $0.text < $1.text }
     }
@@ -94,7 +94,7 @@ struct Machine {
 
     private static func answer(_ response: PooledHTTPClient.Response, from url: TransportURL) -> Answer? {
         guard response.status == 200, let id = response.header("x-etcd-cluster-id").flatMap({ UInt64($0, radix: 16) }) else { return nil }
-        return (try? [ClusterMember](membersJSON: response.body.span)).map { Answer(url: url, cluster: ClusterID(id), members: $0) }
+        return [Etcdserverpb.Member](peerAnswer: response.body.span).map { Answer(url: url, cluster: ClusterID(id), members: $0) }
     }
 
     /// Adds the endpoints and the certificates that the user has not given.
@@ -117,7 +117,7 @@ struct Machine {
         let answers: [Answer] = survey()
         func size(_ answer: Answer) -> Int { answers.count { $0.cluster == answer.cluster } }
         let largest: ClusterID? = answers.max { size($0) < size($1) }?.cluster
-        let senders: [ClusterMember] = answers.filter { $0.cluster == largest }.compactMap(\.sender).filter { !$0.isLearner }
+        let senders: [Etcdserverpb.Member] = answers.filter { $0.cluster == largest }.compactMap(\.sender).filter { !$0.isLearner }
         let urls: [String] = senders.flatMap(\.clientURLs)
         return urls.isEmpty ? settings.advertiseClientURLs.map(\.text) : urls
     }

@@ -1,7 +1,7 @@
-import Cluster
 import CommandLine
 import EtcdBase
 import EtcdPlatform
+import EtcdWire
 import MemberFlags
 import Offline
 
@@ -80,14 +80,14 @@ struct MachineRestore {
     }
 
     /// A running member is better informed than this machine's log, which may be lost or old.
-    private func currentMembers(_ answers: [Machine.Answer]) -> [ClusterMember]? {
-        let lists: [[ClusterMember]] = answers.filter { current == nil || $0.cluster == current?.cluster }.map(\.members).filter { !$0.isEmpty }
-        func votes(_ list: [ClusterMember]) -> Int { lists.count { $0.map(\.id) == list.map(\.id) } }
-        return lists.max { votes($0) < votes($1) } ?? replacement.directories.newestMembers
+    private func currentMembers(_ answers: [Machine.Answer]) -> [Etcdserverpb.Member]? {
+        let lists: [[Etcdserverpb.Member]] = answers.filter { current == nil || $0.cluster == current?.cluster }.map(\.members).filter { !$0.isEmpty }
+        func votes(_ list: [Etcdserverpb.Member]) -> Int { lists.count { $0.map(\.id) == list.map(\.id) } }
+        return lists.max { votes($0) < votes($1) } ?? replacement.directories.loggedMembers
     }
 
     /// A member that has no name yet goes by its address, until it announces its name.
-    private func described(_ listed: ClusterMember) -> EtcdConfiguration.Member {
+    private func described(_ listed: Etcdserverpb.Member) -> EtcdConfiguration.Member {
         let isNameUsable: Bool = !listed.name.isEmpty && listed.name != machine.name
         let name: String = machine.isOwn(listed) ? machine.name : isNameUsable ? listed.name : listed.peerURLs.joined(separator: ",")
         return EtcdConfiguration.Member(name: name, peerURLs: listed.peerURLs.compactMap { try? TransportURL($0) })
@@ -101,7 +101,7 @@ struct MachineRestore {
             return Terminal.print("\(machine.name) has already joined, and gets the restored data when it runs\n")
         }
         try offline { () throws(ToolError) in
-            try RejoiningData(replacement, name: machine.name).finish(memberID: place.id.rawValue, clusterID: restored.cluster.rawValue)
+            try RejoiningData(replacement, name: machine.name).finish(memberID: place.id, clusterID: restored.cluster.rawValue)
         }
         try stop()
         try commit("\(machine.name) joins cluster \(restored.cluster.hex), and gets the restored data from \(restored.url.text)")

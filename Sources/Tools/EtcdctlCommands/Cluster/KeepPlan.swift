@@ -1,8 +1,8 @@
-import Cluster
 import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdWire
+import Offline
 
 /// What `etcdctl cluster keep` is about to do, in words for the operator.
 struct KeepPlan {
@@ -25,16 +25,8 @@ struct KeepPlan {
                 response.header?.clusterID == other.response.header?.clusterID && response.fingerprint == other.response.fingerprint
             let listEachOther: Bool = state.members.contains(other.state.id) && other.state.members.contains(state.id)
             let isCloneOfOther: Bool = state.id == other.state.id && state.members != other.state.members
-            let haveForked: Bool = history.hasForked(from: other.history) || other.history.hasForked(from: history)
+            let haveForked: Bool = response.hasForked(from: other.response)
             return haveSameOrigin && listEachOther && !isCloneOfOther && !haveForked && state.blank == other.state.blank
-        }
-
-        private var history: MemberHistory {
-            var history = MemberHistory(MemberID(state.id))
-            if let report = response.history { history.take(report) } else { history.take(state) }
-            // A member of an earlier release sends no report.
-            if response.history == nil { history.isOnlyVoter = history.voters == [history.id] }
-            return history
         }
     }
 

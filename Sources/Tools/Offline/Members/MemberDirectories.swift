@@ -51,7 +51,7 @@ package struct MemberDirectories {
     package func contains(directory: String) -> Bool { names.contains { Files.stamp(path($0)) == Files.stamp(directory) } }
 
     /// The members that the most advanced log lists. Nil if no log lists a member.
-    package var newestMembers: [ClusterMember]? {
+    var newestMembers: [ClusterMember]? {
         let views: [(commit: LogIndex, members: [ClusterMember])] = names.compactMap { name in
             let member: String = path(name) + "/member"
             do {

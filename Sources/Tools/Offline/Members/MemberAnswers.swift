@@ -1,0 +1,51 @@
+import Cluster
+import EtcdBase
+import EtcdWire
+
+// The rules of the module `Cluster`, for tools that use the client library. Both modules have a type `ClusterMember`, so no module imports both.
+
+extension [Etcdserverpb.Member] {
+    /// Reads the answer to GET /members at a peer URL. Nil if it is no list of members.
+    package init?(peerAnswer: RawSpan) {
+        guard let members = try? [ClusterMember](membersJSON: peerAnswer) else { return nil }
+        self.init(members)
+    }
+
+    init(_ members: [ClusterMember]) {
+        self = members.map { member in
+            var message = Etcdserverpb.Member()
+            message.id = member.id.rawValue
+            message.name = member.name
+            message.peerURLs = member.peerURLs
+            message.clientURLs = member.clientURLs
+            message.isLearner = member.isLearner
+            return message
+        }
+    }
+}
+
+extension MemberDirectories {
+    /// `newestMembers`, as the client API lists members.
+    package var loggedMembers: [Etcdserverpb.Member]? { newestMembers.map { [Etcdserverpb.Member]($0) } }
+}
+
+extension Sitepb.SiteResponse {
+    /// Whether one of the two members has missed a change of the voters, and not because it is behind in the same history.
+    package func hasForked(from other: Sitepb.SiteResponse) -> Bool {
+        guard let own = memberHistory, let theirs = other.memberHistory else { return false }
+        return own.hasForked(from: theirs) || theirs.hasForked(from: own)
+    }
+
+    private var memberHistory: MemberHistory? {
+        guard let state else { return nil }
+        var found = MemberHistory(MemberID(state.id))
+        if let history {
+            found.take(history)
+        } else {
+            // A member of an earlier release sends no report.
+            found.take(state)
+            found.isOnlyVoter = found.voters == [found.id]
+        }
+        return found
+    }
+}

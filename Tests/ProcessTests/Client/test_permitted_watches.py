@@ -133,13 +133,17 @@ def test_upstreams_client_gets_no_response_without_events_if_it_can_resume(deplo
 def test_a_restart_behind_the_proxy_sends_upstreams_client_no_response_without_events(tmp_path):
     with contextlib.ExitStack() as stack:
         deployment = Deployment(stack, tmp_path, "simple", "proxy")
-        deployment.call("AuthEnable")
-        deployment.watch(b"a")
         # A member that replays the login from its log would still know the token.
         deployment.member.flags.append("--snapshot-count=1")
-        for _ in range(2):
-            deployment.member.stop()
-            deployment.member.start()
+        deployment.member.stop()
+        deployment.member.start()
+        until(lambda: deployment.call("Put", key=b"other"), deployment.member.log)
+        deployment.call("AuthEnable")
+        deployment.watch(b"a")
+        for _ in range(3):
+            deployment.call("Put", key=b"other")
+        deployment.member.stop()
+        deployment.member.start()
         until(lambda: deployment.call("Put", key=b"other"), deployment.member.log)
         deployment.expect(deployment.put(b"a"))
         assert "progress notify" not in deployment.texts()[0]

@@ -1,9 +1,12 @@
 """After its source is restored, `etcdctl make-mirror` discards the destination's newer data only with --prune."""
 
+import concurrent.futures
 import contextlib
 import shutil
 import signal
+import types
 
+import grpc
 import pytest
 
 from etcdtest import paths
@@ -72,12 +75,44 @@ def test_a_restore_is_noticed_after_the_source_has_passed_the_mirrors_revision_a
     assert destination.get(b"m/added") == b"only copy"
 
 
+class StatusForRootOnly(grpc.GenericRpcHandler):
+    """Relays all calls except Status, which etcd 3.5.30 denies to ordinary users. The reference release does not."""
+
+    def __init__(self, channel):
+        self.channel = channel
+
+    def service(self, details):
+        def relay(requests, context):
+            if details.method.endswith("/Status"):
+                context.abort(grpc.StatusCode.PERMISSION_DENIED, "etcdserver: permission denied")
+            login = [pair for pair in details.invocation_metadata if pair.key == "token"]
+            answers = self.channel.stream_stream(details.method)(requests, metadata=login)
+            context.add_callback(answers.cancel)
+            try:
+                yield from answers
+            except grpc.RpcError as error:
+                context.abort(error.code(), error.details())
+        return grpc.stream_stream_rpc_method_handler(relay)
+
+
+@contextlib.contextmanager
+def without_status(source):
+    with grpc.insecure_channel(source.address, [("grpc.enable_http_proxy", 0)]) as channel, concurrent.futures.ThreadPoolExecutor(8) as pool:
+        server = grpc.server(pool, [StatusForRootOnly(channel)])
+        address = f"127.0.0.1:{server.add_insecure_port('127.0.0.1:0')}"
+        server.start()
+        try:
+            yield types.SimpleNamespace(address=address)
+        finally:
+            server.stop(0).wait()
+
+
 def test_a_mirror_that_cannot_rule_out_a_restore_exits_instead_of_keeping_a_deleted_key(clusters, tmp_path):
     source, destination, output = clusters("3.5.16", flags=[CHEAP]).any(), clusters("ours").any(), tmp_path / "output"
     source.put(b"m/revoked", b"value")
     add_users(source.client, permission(READ, b"m/", b"m0"))
     source.call("AuthEnable")
-    with running([source], output, "--user=app:app", "make-mirror", "--prefix=m/", destination.address) as mirror:
+    with without_status(source) as relay, running([relay], output, "--user=app:app", "make-mirror", "--prefix=m/", destination.address) as mirror:
         until(lambda: destination.get(b"m/revoked"), output.read_text)
         mirror.send_signal(signal.SIGSTOP)
         source.kill()

@@ -21,15 +21,16 @@ import Testing
         Issue.record("\(name):\(same + 1) expects\n\(wanted)\nand got\n\(found)\nIf that is intended, run the test with REWRITE_SCRIPTS=1.")
     }
 
-    /// Both sites reach term 121, so index and term no longer identify an entry. The replica must keep the new leader from member 4.
-    @Test func `a node alone cannot tell two histories apart that have the same term`() throws {
+    /// Both sites reach term 121, so index and term no longer identify an entry. Only the entries' checksums do.
+    @Test func `a node rejects the entries of another history that has the same term`() throws {
         let steps: String = """
             cluster voters=1 learners=2,3,4; timeout 1; settle; takeover 2 2,3,4; deliver 2 3; \
             tick 1; settle 1 3; timeout 1; propose 1 a; propose 1 b; settle 1 4; drop-all 1; crash 1; \
             settle 2 3; transfer 2 3; settle 2 3; drop-all 4; transfer 3 2; settle 2 3; propose 2 c; settle
             """
         let script: [String] = try InteractionScript.run(steps.components(separatedBy: "; "))
-        #expect(script.last == "    VIOLATION: entry 7@122 has passed from one history into another")
+        #expect(!script.contains { $0.contains("VIOLATION") })
+        #expect(script.last == "    4: follower term=122 vote=2 leader=2 commit=5 voters=1 learners=2,3,4 applied=a,b")
     }
 
     @Test(arguments: ["tick", "tick 3", "jump 1", "deliver 1 2", "deliver 1 2 0", "release 1 2", "remove 1 7", "settle x", "takeover 1 1,3"])

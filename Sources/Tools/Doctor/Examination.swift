@@ -248,7 +248,8 @@ package final class Examination {
 
     private func askStatus(_ address: Address, _ done: @escaping () -> Void) {
         let sent = Clock.now
-        call(.status, Etcdserverpb.StatusRequest.with { $0.wantsBackups = true }, .status, at: address) { [self] (status: Etcdserverpb.StatusResponse?) in
+        call(.status, Etcdserverpb.StatusRequest.with { $0.wantsBackups = true }, .status, at: address) {
+            [self] (status: Etcdserverpb.StatusResponse?) in
             defer { done() }
             if let header = status?.header, header.clusterID == facts.clusterID {
                 facts.answers.statuses[header.memberID] = status

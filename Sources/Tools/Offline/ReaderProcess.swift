@@ -13,7 +13,8 @@ package enum ReaderProcess {
         var child: pid_t = 0
         let failure: Int32 = unsafe posix_spawn(&child, "/proc/self/exe", nil, nil, Swift.CommandLine.unsafeArgv, environ)
         guard failure == 0 else {
-            throw ToolError("the member has the same process ID as this tool, and no child process can be started: \(SystemError("posix_spawn", code: failure))")
+            throw ToolError(
+                "the member has the same process ID as this tool, and no child process can be started: \(SystemError("posix_spawn", code: failure))")
         }
         var status: Int32 = 0
         while unsafe waitpid(child, &status, 0) < 0 {

@@ -99,7 +99,8 @@ import Testing
         Example("the image is dialled", grownImage).dialled(by: serving),
         Example("the image dials", grownImage).dialling(serving, at: 2, expected: 2),
         Example("a new member of the image dials", grownImage.with { $0.id = MemberID(4) }).dialling(serving, at: 2, expected: nil),
-        Example("the other side has removed the image", grownImage).dialling(MemberHistory.member(2, of: [2, 3]).written(removing: [1]), at: 2, expected: 2),
+        Example("the other side has removed the image", grownImage).dialling(
+            MemberHistory.member(2, of: [2, 3]).written(removing: [1]), at: 2, expected: 2),
         Example("the image dials a learner of both sides", alone.with { $0.learners = [MemberID(2)] })
             .dialling(MemberHistory.member(2, of: [1, 3, 5]).with { $0.learners = [$0.id] }, at: 2, expected: 2),
     ]

@@ -60,7 +60,8 @@ struct JoinDecision<Peers: RemotePeers> {
         let listed = cluster.members.map { "\($0.id.hex) \($0.peerURLs.joined(separator: ","))" }.joined(separator: "; ")
         let correction: String = correction(for: cluster)
         guard cluster.members.count == local.members.count else {
-            let advice: String = correction.isEmpty ? "; add this member first (etcdctl member add) and use the --initial-cluster that it prints" : correction
+            let advice: String =
+                correction.isEmpty ? "; add this member first (etcdctl member add) and use the --initial-cluster that it prints" : correction
             throw StartError(
                 "error validating peerURLs: member count is unequal: --initial-cluster has \(local.members.count) members, the cluster "
                     + "\(cluster.id.hex) has \(cluster.members.count) (\(listed))\(advice)")

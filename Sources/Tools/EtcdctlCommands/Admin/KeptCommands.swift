@@ -22,7 +22,7 @@ enum KeptCommands {
 
     static var putBack: Command {
         Command(
-            "put-back <name>", "Give all members the data that they had before a restore", 
+            "put-back <name>", "Give all members the data that they had before a restore",
             text: "What they have now is kept in turn. With one member on each machine, run this command on every machine."
         ) { invocation throws(ExitError) in
             try AdminContext.restoring(invocation, needsEndpoints: false, putBackKept)

@@ -55,7 +55,8 @@ enum LearnerCommands {
     private static func awaitName(_ name: String, _ admin: AdminContext) throws(ExitError) {
         let limit: Instant = Clock.now + admin.wait
         while Clock.now < limit {
-            let members: [Etcdserverpb.Member] = try admin.patiently("promote \(name)") { client throws(ClientError) in try client.memberList() }.members
+            let members: [Etcdserverpb.Member] = try admin.patiently("promote \(name)") { client throws(ClientError) in try client.memberList() }
+                .members
             let mayBeStarting: Bool = members.contains { $0.isLearner && $0.name.isEmpty } && !members.contains { $0.name == name }
             guard mayBeStarting else { return }
             Waker().park(until: Clock.now + .milliseconds(250))

@@ -21,6 +21,7 @@ enum SaveCommand {
     private static func checkOutlastsContainer(_ file: String) throws(ExitError) {
         let isInCurrentFolder: Bool = !file.hasPrefix("/") && !file.split(separator: "/").contains("..")
         guard ComposeEnvironment()?.command != nil, !isInCurrentFolder else { return }
-        throw .arguments("\(GoText.quote(file)) would be deleted with the container. Give a relative path inside the current folder, such as backup.db")
+        throw .arguments(
+            "\(GoText.quote(file)) would be deleted with the container. Give a relative path inside the current folder, such as backup.db")
     }
 }

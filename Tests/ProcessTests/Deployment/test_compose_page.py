@@ -82,7 +82,8 @@ def test_a_full_quota_a_lost_volume_and_a_lost_majority(reader):
 
     reader.lose_volume("etcd1")
     checkout.do("docker compose up --detach")
-    until(lambda: "docker compose -p etcd run --rm etcd-admin restore-member etcd1" in checkout.do("docker compose logs etcd1"), checkout.logs, pause=1)
+    advice = "docker compose -p etcd run --rm etcd-admin restore-member etcd1"
+    until(lambda: advice in checkout.do("docker compose logs etcd1"), checkout.logs, pause=1)
     reader.recover("A volume is lost")
     assert reader.etcdctl("get hello", "etcd1") == "hello\nworld\n"
 

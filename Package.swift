@@ -263,6 +263,7 @@ let re2 = Target.target(name: "CRE2", path: "Sources/CLibraries/CRE2", linkerSet
 let wrappedFunctions: [String] = [
     "pthread_create", "fsync", "fdatasync", "__register_frame_info", "__deregister_frame_info", "_swift_stdlib_reportFatalError",
     "_swift_stdlib_reportFatalErrorInFile", "rename", "unlink", "mkdir", "rmdir", "stat", "lstat", "fstat", "opendir", "open",
+    "swift_copyAuxiliaryExecutablePath",
 ]
 let stacksLinking: [LinkerSetting] = [.unsafeFlags(wrappedFunctions.flatMap { ["-Xlinker", "--wrap=\($0)"] })]
 let stacks = Target.target(name: "CStacks", path: "Sources/CLibraries/CStacks", linkerSettings: stacksLinking)

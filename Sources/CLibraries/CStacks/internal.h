@@ -63,3 +63,6 @@ void report_write(const siginfo_t *signal, const ucontext_t *context);
 // crash.c
 void crash_stop_thread_if_crashed(void);
 bool crash_has_other_handler(int number);
+
+// plain_hosts.c
+bool plain_hosts_hide_clone3(void);

@@ -66,13 +66,19 @@ static void *run_listed_thread(void *allocated) {
 
 int __real_pthread_create(pthread_t *thread, const pthread_attr_t *attributes, void *(*body)(void *), void *argument);
 
+static int create_thread(pthread_t *thread, const pthread_attr_t *attributes, void *(*body)(void *), void *argument) {
+    int code = __real_pthread_create(thread, attributes, body, argument);
+    bool is_worth_repeating = code == EPERM && plain_hosts_hide_clone3();
+    return is_worth_repeating ? __real_pthread_create(thread, attributes, body, argument) : code;
+}
+
 /// The linker sends all calls of pthread_create here (Package.swift), including calls from static C libraries.
 int __wrap_pthread_create(pthread_t *thread, const pthread_attr_t *attributes, void *(*body)(void *), void *argument) {
-    if (!is_listing) return __real_pthread_create(thread, attributes, body, argument);
+    if (!is_listing) return create_thread(thread, attributes, body, argument);
     thread_start *start = malloc(sizeof *start);
     if (!start) return EAGAIN;
     *start = (thread_start){body, argument};
-    int code = __real_pthread_create(thread, attributes, run_listed_thread, start);
+    int code = create_thread(thread, attributes, run_listed_thread, start);
     if (code != 0) free(start);
     return code;
 }

@@ -187,6 +187,9 @@ package struct FileDescriptor: ~Copyable, Sendable {
         var request = flock()
         request.l_type = Int16(type)
         request.l_whence = Int16(SEEK_SET)
-        return unsafe fcntl(descriptor, openFileDescriptionSetLock, &request)
+        let result: Int32 = unsafe fcntl(descriptor, openFileDescriptionSetLock, &request)
+        // Like etcd, use flock where there are no such locks, as in older versions of gVisor.
+        guard result != 0, errno == EINVAL else { return result }
+        return flock(descriptor, type == F_UNLCK ? LOCK_UN : LOCK_EX | LOCK_NB)
     }
 }

@@ -11,7 +11,7 @@ package enum Entropy {
             let got = unsafe bytes.withUnsafeMutableBytes { raw in
                 retryingInterrupted { unsafe getrandom(raw.baseAddress! + start, count - start, 0) }
             }
-            precondition(got > 0, "the kernel gives no random numbers")
+            guard got > 0 else { return bytesFromDevice(count) }
             filled += got
         }
         return bytes
@@ -19,5 +19,13 @@ package enum Entropy {
 
     package static func number() -> UInt64 {
         bytes(8).reduce(0) { $0 << 8 | UInt64($1) }
+    }
+
+    /// Linux before 3.17 has no `getrandom`, and a seccomp profile may deny it.
+    private static func bytesFromDevice(_ count: Int) -> [UInt8] {
+        var buffer = ByteBuffer()
+        let got: Int? = try? FileDescriptor("/dev/urandom").read(count, at: 0, into: &buffer)
+        precondition(got == count, "the kernel gives no random numbers, and /dev/urandom cannot be read")
+        return buffer.span.array
     }
 }

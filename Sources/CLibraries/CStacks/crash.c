@@ -3,6 +3,7 @@
 
 #include <poll.h>
 #include <setjmp.h>
+#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
@@ -26,6 +27,11 @@ static void block_all_but(int number, sigset_t *mask) {
     sigdelset(mask, number);
 }
 
+/// An operator who sends SIGQUIT wants the stacks. A core dump would also have passwords and values.
+static void forbid_requested_core_dump(int number) {
+    if (number == SIGQUIT) prctl(PR_SET_DUMPABLE, 0, 0, 0, 0);
+}
+
 void crash_stop_thread_if_crashed(void) {
     int number = crash_signal;
     if (number == 0) return;
@@ -33,6 +39,7 @@ void crash_stop_thread_if_crashed(void) {
     sigfillset(&mask);
     pthread_sigmask(SIG_SETMASK, &mask, NULL);
     poll(NULL, 0, STOP_MILLISECONDS_MAX);
+    forbid_requested_core_dump(number);
     signal(number, SIG_DFL);
     block_all_but(number, &mask);
     pthread_sigmask(SIG_SETMASK, &mask, NULL);
@@ -118,6 +125,7 @@ static void handle_fatal_signal(int number, siginfo_t *received, void *context) 
         report_write(received, context);
     }
     is_reporting = false;
+    forbid_requested_core_dump(number);
     terminate_on_return(received, context);
 }
 

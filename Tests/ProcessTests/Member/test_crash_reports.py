@@ -138,6 +138,13 @@ def test_a_member_under_the_units_filter_prints_all_stacks(stopped, number):
     assert "EventLoop.run()" in report and END in report
 
 
+def test_sigquit_dumps_no_core(stopped, tmp_path):
+    stopped.prefix = ["env", f"--chdir={tmp_path}", "prlimit", "--core=unlimited"]
+    stopped.start().signal(signal.SIGQUIT)
+    ending = os.waitid(os.P_PID, stopped.process.pid, os.WEXITED | os.WNOWAIT)
+    assert (ending.si_code, ending.si_status) == (os.CLD_KILLED, signal.SIGQUIT)
+
+
 def test_sigquit_stops_a_member_that_is_process_1(stopped):
     stopped.prefix = [*AS_PROCESS_1, "--kill-child"]
     parent = stopped.start().process.pid

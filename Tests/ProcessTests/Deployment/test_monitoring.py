@@ -79,6 +79,9 @@ def test_every_metric_of_the_alert_rules_exists(monitored, observed):
     with Cluster(["ours"]) as other:
         leader, = Sites(other, standbys=1).start().east
         text += until(lambda: "etcd_swift_standby_lag_seconds{" in (page := scrape(leader)) and page, "the standby among the metrics")
+    # An alarm has a series only while it is raised.
+    monitored.call("Alarm", action="ACTIVATE", memberID=monitored.id, alarm="NOSPACE")
+    text += until(lambda: "etcd_debugging_server_alarms{" in (page := scrape(monitored)) and page, "the alarm among the metrics")
     assert len(named) > 12
     assert not {name for name in named if not re.search(rf"^{name}[{{ ]", text, re.M)}
 

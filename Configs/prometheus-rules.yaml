@@ -290,6 +290,14 @@ groups:
           summary: "no backups are being made: the etcd-backup service of job {{ $labels.job }} has exited, or cannot be reached"
           action: Read the last log lines of `etcd-backup`, and restart the service.
 
+      - alert: etcdBackupServiceDown
+        expr: up == 0 and on (job, instance) last_over_time(etcd_backup_interval_seconds[7d]) and on (job) etcd_backup_interval_seconds
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "the etcd-backup service at {{ $labels.instance }} has exited, or cannot be reached; another service of its job still runs"
+          action: Read the last log lines of `etcd-backup`, and restart the service.
+
       - alert: etcdBackupHistoryBroken
         expr: etcd_backup_history_break_timestamp_seconds > 0 and time() - etcd_backup_history_break_timestamp_seconds < 86400
         labels: {severity: critical}

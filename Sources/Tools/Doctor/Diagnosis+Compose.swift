@@ -35,11 +35,23 @@ extension Diagnosis {
         // Members whose services are not known share one command.
         adapted.commands = finding.commands.enumerated().filter { $0 == 0 || finding.commands[$0 - 1] != $1 }.map(\.element)
         guard let compose = facts.compose?.command else { return adapted }
+        if isAmidRestore, [.noQuorum, .noTolerance, .memberDown].contains(finding.name) {
+            adapted.cure =
+                "Run join on each machine that has not joined the restored cluster. If you are undoing a restore, run put-back there instead. "
+                + "See docs/start/compose-machines.md, \"Restore a snapshot\"."
+            adapted.commands = ["\(compose) run --rm etcd-admin join  # changes nothing on a machine that has joined"]
+            return adapted
+        }
         adapted.commands = adapted.commands.map { onHost($0, compose: compose) } + replacements(for: finding)
         let isShortOfSpace: Bool = finding.name == .noSpace || finding.name == .lowSpace
         let settings: String = isOfRepository ? "compose/.env" : "the members' environment"
         if isShortOfSpace { adapted.cure += " With Compose, set the quota as ETCD_QUOTA_BACKEND_BYTES in \(settings), and run up again." }
         return adapted
+    }
+
+    /// With one member on each machine, the address of a listed member belongs to another cluster.
+    private var isAmidRestore: Bool {
+        !isOfRepository && facts.members.contains { $0.failures[.status]?.hasPrefix("another cluster answers") == true }
     }
 
     /// The service in which the caller runs, as far as its variables show it.
@@ -68,16 +80,17 @@ extension Diagnosis {
     /// Comments, so that pasting all commands of a finding replaces no member.
     private func replacements(for finding: Finding) -> [String] {
         let mayNeedReplacement: [Finding.Name] = [.memberDown, .noTolerance, .memberCutOff, .hashesDiffer, .fenced]
-        guard let admin = facts.compose?.adminCommand, mayNeedReplacement.contains(finding.name) else { return [] }
+        let lacksQuorum: Bool = finding.name == .noQuorum
+        guard let admin = facts.compose?.adminCommand, mayNeedReplacement.contains(finding.name) || lacksQuorum else { return [] }
         let started: [Member] = facts.members.filter { finding.members.contains($0.id) && !$0.listed.name.isEmpty }
         return started.compactMap { member in
             guard let service = composeService(of: member) else { return nil }
             let name: String = Self.word(member.listed.name)
-            guard service == Self.singleService, name != service else { return "# To replace the member's data: \(admin) restore-member \(name)" }
+            let isOnOwnMachine: Bool = service == Self.singleService && name != service
             // A restore on several machines lists the other members before they have run.
-            let awaitsJoin: Bool = member.listed.clientURLs.isEmpty
-            return awaitsJoin
-                ? "# After a restore, on \(name): \(admin) join" : "# To replace the member's data, on \(name): \(admin) restore-member \(name)"
+            if isOnOwnMachine, member.listed.clientURLs.isEmpty { return "# After a restore, on \(name): \(admin) join" }
+            guard !lacksQuorum else { return nil }
+            return "# To replace the member's data\(isOnOwnMachine ? ", on \(name)" : ""): \(admin) restore-member \(name)"
         }
     }
 }

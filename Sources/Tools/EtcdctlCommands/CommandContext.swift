@@ -26,11 +26,11 @@ final class CommandContext {
     /// Environment variables that only this command reads.
     private let variables: [String]
 
-    init(_ invocation: Invocation, inherited: [String] = [], variables: [String] = []) {
+    init(_ invocation: Invocation, inherited: [String] = [], variables: [String] = [], logLevel: LogLevel = .info) {
         self.invocation = invocation
         self.inherited = inherited
         self.variables = variables
-        logger = Logger(level: invocation.bool("debug") ? .debug : .info, format: .json, outputs: [.standardError])
+        logger = Logger(level: invocation.bool("debug") ? .debug : logLevel, format: .json, outputs: [.standardError])
     }
 
     var arguments: [String] { invocation.arguments }

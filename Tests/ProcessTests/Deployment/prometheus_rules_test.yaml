@@ -567,6 +567,9 @@ tests:
       - {series: 'etcd_swift_cluster_member{job="backup", instance="theirs", server_id="2"}', values: 1x30}
       - {series: 'etcd_backup_failures_total{job="backup", instance="older", reason="storage"}', values: 0 1x4 2x4 3x4 4x4}
       - {series: 'etcd_backup_failures_total{job="backup", instance="once", reason="storage"}', values: 0 1x30}
+      - {series: 'etcd_backup_interval_seconds{job="backup", instance="ours"}', values: 3600x30}
+      - {series: 'etcd_backup_interval_seconds{job="backup", instance="dead"}', values: 3600 stale}
+      - {series: 'up{job="backup", instance="dead"}', values: 1 0x30}
     promql_expr_test:
       - expr: count by (alertname, job, instance) (ALERTS{alertstate="firing"} unless on (job) last_over_time(etcd_server_id{job!="etcd"}[1d]) unless on (job, instance) (last_over_time(etcd_swift_cluster_member[1d]) unless on (job, instance) (last_over_time(etcd_swift_cluster_member[1d]) and on (server_id) last_over_time(etcd_server_id{job="etcd"}[1d]))))
         eval_time: 14m
@@ -574,6 +577,7 @@ tests:
           - {labels: '{alertname="etcdCorruptAlarm", job="etcd"}', value: 1}
           - {labels: '{alertname="etcdBackupFailing", job="backup", instance="ours"}', value: 1}
           - {labels: '{alertname="etcdBackupFailing", job="backup", instance="older"}', value: 1}
+          - {labels: '{alertname="etcdBackupServiceDown", job="backup", instance="dead"}', value: 1}
     alert_rule_test:
       - eval_time: 5m
         alertname: etcdNoSpaceAlarm

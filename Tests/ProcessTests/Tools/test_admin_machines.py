@@ -97,7 +97,7 @@ def test_a_skipped_restore_a_second_file_and_the_wrong_machine_change_nothing(ma
     machines.change(m1, "restore", snapshot)
     wait_listed(m1)
     assert "run join here" in machines.run(m2, "restore", other, code=1).stderr
-    assert "run join on the others" in machines.run(m1, "join", code=1).stderr
+    assert "If restore has run on this machine" in machines.run(m1, "join", code=1).stderr
     assert machines.run(m2, "kept").stdout == ""
     machines.check_serve(b"later", [m2, m3])
 
@@ -131,6 +131,7 @@ def test_a_join_can_be_repeated_and_a_machine_that_was_off_is_restored_later(mac
 def test_a_lost_majority_is_recovered_from_the_running_survivor(machines):
     m1, m2, m3 = machines.members
     machines.check_serve(b"saved")
+    assert "the majority is not lost" in machines.run(m1, "restore", "--with-uncommitted", m1.data, code=1).stderr
     for member in (m2, m3):
         member.kill()
         member.forget()
@@ -179,3 +180,29 @@ def test_a_foreign_snapshot_is_named_and_a_member_on_another_folder_is_not_resto
     assert "does not use" in machines.run(m1, "--wait=1s", "restore", foreign, code=1, ETCD_DATA_DIR=f"{tmp_path}/unused").stderr
     machines.check_serve(b"saved")
     assert "ANOTHER cluster" in machines.run(m1, "restore", foreign).stderr
+
+
+def test_a_member_that_has_started_empty_is_neither_joined_nor_restored_from(machines, snapshot):
+    m1, m2, m3 = machines.members
+    for member in machines.members:
+        member.kill()
+        member.forget()
+        member.data.mkdir()
+    m3.spawn()
+    wait_listed(m3)
+    assert "no restored cluster is waiting" in machines.run(m2, "--wait=1s", "join", code=1).stderr
+    assert "has never had the cluster's data" in machines.run(m3, "restore", m3.data, code=1).stderr
+    m3.wait_exit()
+    m3.spawn()
+    machines.change(m1, "restore", snapshot)
+    for member in (m2, m3):
+        machines.change(member, "join")
+    machines.check_serve(b"saved")
+
+
+def test_a_restore_leaves_out_no_running_member_and_a_save_overwrites_no_file(machines, snapshot, three):
+    added = three.join("ours")
+    assert added.peer_url in machines.run(machines.members[0], "restore", snapshot, code=1).stderr
+    content = snapshot.read_bytes()
+    assert "is not overwritten" in machines.run(machines.members[0], "save", snapshot, code=1).stderr
+    assert snapshot.read_bytes() == content

@@ -30,12 +30,12 @@ struct AdminContext {
         wait = invocation.duration("wait")
         machine = try Machine(invocation)
         if let machine {
-            command = CommandContext(needsEndpoints ? machine.addingConnection(to: invocation) : invocation)
+            command = CommandContext(needsEndpoints ? machine.addingConnection(to: invocation) : invocation, logLevel: .warn)
             founders = [machine.member]
             joiners = []
             return
         }
-        command = CommandContext(invocation)
+        command = CommandContext(invocation, logLevel: .warn)
         do throws(UsageError) {
             founders = try EtcdConfiguration.members(invocation.text("founders"), origin: "--founders")
             joiners = try EtcdConfiguration.members(invocation.text("joiners"), origin: "--joiners")

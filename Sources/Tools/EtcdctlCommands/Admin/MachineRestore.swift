@@ -53,11 +53,38 @@ struct MachineRestore {
                     + "To use another file, run restore again on that machine")
         }
         let members: RestoredMembers = try restoredMembers(keepsCurrent: keepsMembers, answers)
-        // With random IDs, no empty member takes itself for one that has to bootstrap the cluster.
-        try source.prepare(replacement, members, token: String(Entropy.number())) { () throws(ExitError) in try stop() }
+        try checkNobodyIsLeftRunning(outside: members, answers)
+        if replacement.directories.contains(directory: source.path) { try checkMajorityIsLost(answers) }
+        try source.prepare(replacement, members, token: nil) { () throws(ExitError) in try stop() }
         try commit("Restored \(machine.name) from \(source.path)")
         let others: [String] = members.names.filter { $0 != machine.name }
-        if !others.isEmpty { Terminal.print("The restore is not complete yet. Now run `join` on \(others.joined(separator: ", "))\n") }
+        guard !others.isEmpty else { return }
+        Terminal.print("The restore is not complete yet. Now run `join` on \(others.joined(separator: ", "))\n")
+        let isInitialMember: Bool = machine.settings.initialCluster.flatMap(\.peerURLs).contains(where: machine.member.peerURLs.contains)
+        if !isInitialMember { Terminal.print("On a machine that has lost its data, first add \(ownEntry) to ETCD_INITIAL_CLUSTER\n") }
+    }
+
+    private var ownEntry: String { machine.member.peerURLs.map { "\(machine.name)=\($0.text)" }.joined(separator: ",") }
+
+    /// Members that the restored cluster does not list would never join it, and could keep the old cluster serving beside it.
+    private func checkNobodyIsLeftRunning(outside members: RestoredMembers, _ answers: [Machine.Answer]) throws(ExitError) {
+        let listed: [TransportURL] = (members.voters + members.learners).flatMap(\.peerURLs)
+        let others: [Machine.Answer] = answers.filter { $0.sender != nil && $0.members.contains(where: machine.isOwn) }
+        let leftOut: [String] = others.filter { !listed.contains($0.url) }.map(\.url.text)
+        guard !leftOut.isEmpty else { return }
+        throw Self.refusal(
+            "the restored cluster would not include the running members at \(leftOut.joined(separator: ", ")). "
+                + "Add --keep-members to include them, or stop them for good")
+    }
+
+    /// One member's data may lack writes that a majority has acknowledged.
+    private func checkMajorityIsLost(_ answers: [Machine.Answer]) throws(ExitError) {
+        let others: [Machine.Answer] = answers.filter { $0.cluster == current?.cluster && !machine.member.peerURLs.contains($0.url) }
+        let serving: [Etcdserverpb.Member] = others.compactMap(\.sender).filter { !$0.isLearner && !$0.clientURLs.isEmpty }
+        guard let voterCount = others.map({ $0.members.count { !$0.isLearner } }).max(), serving.count > voterCount / 2 else { return }
+        throw Self.refusal(
+            "the majority is not lost, because \(serving.map(\.name).joined(separator: ", ")) are running. To repair this member, run "
+                + "restore-member \(machine.name). If those members have lost their data, stop them first")
     }
 
     private func restoredMembers(keepsCurrent: Bool, _ answers: [Machine.Answer]) throws(ExitError) -> RestoredMembers {
@@ -71,9 +98,8 @@ struct MachineRestore {
         }
         let ownURLs: Set<TransportURL> = Set(machine.member.peerURLs)
         guard members.voters.contains(where: { $0.name == machine.name && Set($0.peerURLs) == ownURLs }) else {
-            let address: String = ownURLs.map(\.text).ordered().joined(separator: ",")
             throw Self.refusal(
-                "\(machine.name)=\(address) is not a voter of \(origin). Run restore on a voter's machine with --keep-members, or list the new "
+                "\(ownEntry) is not a voter of \(origin). Run restore on a voter's machine with --keep-members, or list the new "
                     + "members in ETCD_INITIAL_CLUSTER and omit that flag")
         }
         return members
@@ -132,23 +158,26 @@ struct MachineRestore {
 
     private func absenceOfRestore(_ answers: [Machine.Answer], silent: [String]) -> String {
         let lead: String = "no restored cluster is waiting for \(machine.name)"
-        if let other = answers.first(where: { $0.cluster != current?.cluster && !machine.member.peerURLs.contains($0.url) }) {
+        func size(of cluster: ClusterID?) -> Int { answers.count { $0.cluster == cluster } }
+        if let other = answers.first(where: { size(of: $0.cluster) > max(1, size(of: current?.cluster)) }) {
             return "\(lead). If restore has run on this machine, run join on the others. To make \(machine.name) a member of cluster "
                 + "\(other.cluster.hex) at \(other.url.text), run: restore-member \(machine.name)"
         }
         let state: String = current.map { ", which belongs to cluster \($0.cluster.hex)" } ?? ""
         let unreached: String = silent.isEmpty ? "" : " No member answers at \(silent.joined(separator: ", "))."
-        return "\(lead)\(state).\(unreached) Unless it has already joined, run restore on another machine first, and start the member there"
+        return "\(lead)\(state).\(unreached) Unless it has already joined, run restore on another machine first, and start the member there. "
+            + "If that machine was added later, list it in ETCD_INITIAL_CLUSTER here"
     }
 
-    /// The answers from other clusters than this member's, in which this member is listed and has never run.
+    /// The answers from restored clusters other than this member's, in which this member is listed and has never run.
     private func waitingClusters(in answers: [Machine.Answer]) -> [Machine.Answer] {
         answers.filter { $0.cluster != current?.cluster && awaitsThisMember($0) }
     }
 
     private func awaitsThisMember(_ answer: Machine.Answer) -> Bool {
         let isFromOtherMachine: Bool = !machine.member.peerURLs.contains(answer.url)
-        return isFromOtherMachine && answer.members.contains { machine.isOwn($0) && $0.clientURLs.isEmpty }
+        guard isFromOtherMachine, let place = answer.members.first(where: machine.isOwn) else { return false }
+        return place.clientURLs.isEmpty && RestoredIdentity.isRestored(place, in: answer.cluster)
     }
 
     // MARK: Undoing
@@ -164,7 +193,7 @@ struct MachineRestore {
             throw Self.refusal("\(kept) has the data of member \(earlier.member.hex), which this cluster has removed and would reject")
         }
         try stop()
-        try commit("Put back \(kept) on \(machine.name). Run the same command on every other machine")
+        try commit("Put back \(kept) on \(machine.name). Run the same command on every other machine that has joined")
     }
 
     // MARK: Shared steps

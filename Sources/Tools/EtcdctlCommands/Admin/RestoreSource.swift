@@ -16,11 +16,14 @@ struct RestoreSource {
         }
         revisionBump = bump
         let isDataDirectory: Bool = Files.stamp(path + "/member") != nil
+        if let machine = admin.machine, path.hasPrefix("/members/"), Files.stamp(path) == nil {
+            throw .arguments("the member on this machine is \(machine.name), so run this command on the machine that has \(GoText.quote(path))")
+        }
         if !isDataDirectory { try admin.checkSnapshot(path) }
     }
 
     /// Builds the new data, and stops the members. They keep serving during the build, unless the data comes from one of them.
-    func prepare(_ replacement: DataReplacement, _ members: RestoredMembers, token: String, stop: () throws(ExitError) -> Void) throws(ExitError) {
+    func prepare(_ replacement: DataReplacement, _ members: RestoredMembers, token: String?, stop: () throws(ExitError) -> Void) throws(ExitError) {
         let isOwnData: Bool = replacement.directories.contains(directory: path)
         if isOwnData { try stop() }
         try offline { () throws(ToolError) in

@@ -7,14 +7,19 @@ import Offline
 enum SaveCommand {
     static var command: Command {
         Command(
-            "save <file>", "Save a snapshot of the cluster", text: "The file belongs to the owner of its folder.",
+            "save <file>", "Save a snapshot of the cluster", text: "An existing file is not overwritten. The new file belongs to the owner of its folder.",
             examples: "docker compose run --rm etcd-admin save backup.db"
         ) { invocation throws(ExitError) in
             let admin = try AdminContext(invocation)
             let file: String = try admin.argument("the file to write")
             try checkOutlastsContainer(file)
+            // The existing file may be the only good backup of a cluster that has just lost its data.
+            guard (try? Files.kind(file)) != .file else {
+                throw ExitError(ExitError.Status.error, "\(GoText.quote(file)) exists, and is not overwritten. Give another name, or remove the file")
+            }
             try SnapshotSave.run(admin.command)
             try offline { () throws(ToolError) in try FileOwner.giveToOwnerOfFolder(file) }
+            if let summary = try? DataSummary(of: file) { Terminal.error("\(file) has \(summary.content)\n") }
         }
     }
 

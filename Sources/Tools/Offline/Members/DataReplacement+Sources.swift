@@ -7,23 +7,27 @@ import MemberFlags
 /// Where the new data of a whole cluster comes from.
 extension DataReplacement {
     /// Builds a new cluster with the data of a snapshot. Members that are in neither list get no data, and those on other machines get it
-    /// from the leader. A `revisionBump` also marks all earlier revisions as compacted.
+    /// from the leader. A `revisionBump` also marks all earlier revisions as compacted. Without a token, the members get a `RestoredIdentity`.
     package func prepare(
-        snapshot: String, voters: [EtcdConfiguration.Member], learners: [EtcdConfiguration.Member], token: String, revisionBump: UInt64,
+        snapshot: String, voters: [EtcdConfiguration.Member], learners: [EtcdConfiguration.Member], token given: String?, revisionBump: UInt64,
         skipsHashCheck: Bool, identityPath: String?, takesUncommitted: Bool = false
     ) throws(ToolError) {
+        // A restore begins another history. By the id, backups and members of the earlier one are kept apart from it.
+        let clusterID = ClusterID(Entropy.number())
+        let token: String = given ?? RestoredIdentity.token(of: clusterID)
         let founders = (voters + learners).map { member in
             let urls = member.peerURLs.map(\.text).ordered()
             let isLearner = learners.contains { $0.name == member.name }
             return ClusterMember(id: Identity.member(peerURLs: urls, token: token), name: member.name, peerURLs: urls, isLearner: isLearner)
         }
         guard Set(founders.map(\.id)).count == founders.count else { throw ToolError("two members have the same peer URLs: give each its own") }
-        // A restore begins another history. By the id, backups and members of the earlier one are kept apart from it.
-        let clusterID = ClusterID(Entropy.number())
         let source = try OpenedDatabase(
             StoredFiles(snapshot: snapshot, logFlag: nil, takesUncommitted: takesUncommitted), identityPath: identityPath,
             scratch: names.first.map { Files.directory(of: staging($0)) })
-        directories.announce(source)
+        let summary: DataSummary? = directories.announce(source)
+        if summary?.hasNeverServed == true, directories.contains(directory: snapshot) {
+            throw ToolError("\(snapshot) has never had the cluster's data. Nothing was changed. Restore from a member that has its data, or a backup")
+        }
         for founder in founders where names.contains(founder.name) {
             var restore = SnapshotRestore(
                 snapshot: snapshot, name: founder.name, dataDirectory: staging(founder.name), walDirectory: nil,

@@ -7,7 +7,7 @@ import EtcdWire
 import Storage
 
 /// Describes a snapshot or a copy of a member's data, so that an operator can notice a wrong one.
-struct DataSummary {
+package struct DataSummary {
     private var revision: Int64 = 1
     private var keyCount: Int = 0
     private var members: [ClusterMember] = []
@@ -15,6 +15,11 @@ struct DataSummary {
     private var origin: UInt64?
     /// In nanoseconds since 1970. A snapshot does not record when it was saved.
     private let modified: Int64?
+
+    /// It is the directory of a member that has started without data, and has not received any.
+    var hasNeverServed: Bool { revision == 1 && members.allSatisfy(\.clientURLs.isEmpty) }
+
+    package init(of path: String) throws(ToolError) { try self.init(OpenedDatabase(StoredFiles(path, logFlag: nil), identityPath: nil)) }
 
     /// Reads all rows once.
     init(_ source: OpenedDatabase) throws(ToolError) {
@@ -54,28 +59,32 @@ struct DataSummary {
         return hasher.finalize()
     }
 
-    var content: String {
+    package var content: String {
         let date: String = modified.map { ", file modified at \(WallTime.shortest($0 - $0 % 1_000_000_000))" } ?? ""
         return "revision \(revision), \(keyCount) \(keyCount == 1 ? "key" : "keys")\(date)"
     }
 
     /// A sentence that says whether the data comes from the cluster in `directories`.
-    func relation(to directories: MemberDirectories, savedIn member: String?) -> String {
-        let number: UInt64? = member.flatMap { DataDirectory.incarnation(inMember: $0) } ?? origin
-        if let number, directories.knows(origin: number) { return "It comes from this cluster" }
+    func relation(to directories: MemberDirectories, of files: StoredFiles) -> String {
+        let number: UInt64? = files.member.flatMap { DataDirectory.incarnation(inMember: $0) } ?? origin
+        let isKnown: Bool = directories.contains(directory: files.path) || number.map(directories.knows) == true
+        if isKnown { return "It comes from this cluster" }
+        guard !members.isEmpty else { return "It does not say which cluster it comes from" }
         let names: String = members.map { GoText.quote($0.label) }.ordered().joined(separator: ", ")
         guard let current = directories.newestMembers else { return "There is no data here to compare it with. Its members were \(names)" }
         let sharesAddress: Bool = !Set(current.flatMap(\.peerURLs)).isDisjoint(with: members.flatMap(\.peerURLs))
         guard sharesAddress else { return "It comes from ANOTHER cluster, whose members were \(names)" }
-        return "It comes from this cluster's addresses, but from none of the current data directories. It may be older than the last restore"
+        return "Its members have this cluster's addresses, so it comes from this cluster or from an earlier one at those addresses"
     }
 }
 
 extension MemberDirectories {
     /// Prints what is about to be restored. A file that cannot be read is left to the restore, which explains the damage.
-    func announce(_ source: OpenedDatabase) {
-        guard let summary = try? DataSummary(source) else { return }
-        StandardStreams.errorLine("\(source.files.path) has \(summary.content). \(summary.relation(to: self, savedIn: source.files.member))")
+    @discardableResult
+    func announce(_ source: OpenedDatabase) -> DataSummary? {
+        guard let summary = try? DataSummary(source) else { return nil }
+        StandardStreams.errorLine("\(source.files.path) has \(summary.content). \(summary.relation(to: self, of: source.files))")
+        return summary
     }
 
     /// Describes the newest data among the members' parts of a kept copy.
@@ -88,8 +97,7 @@ extension MemberDirectories {
         let cluster: String =
             newest.log.map { "cluster \($0.cluster.hex), which is \(current.contains($0.cluster) ? "" : "not ")the current one" } ?? "no log"
         do throws(ToolError) {
-            let source = try OpenedDatabase(StoredFiles(keptData(newest.member, name), logFlag: nil), identityPath: nil)
-            return "\(try DataSummary(source).content); \(cluster)"
+            return "\(try DataSummary(of: keptData(newest.member, name)).content); \(cluster)"
         } catch { return "cannot be read (\(error)); \(cluster)" }
     }
 }

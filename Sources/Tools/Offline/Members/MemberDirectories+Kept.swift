@@ -26,14 +26,16 @@ extension MemberDirectories {
         return (log.member, log.cluster)
     }
 
-    /// The names under which restores have kept data, each with the members that took part. Names that are times are sorted oldest first.
+    /// The names under which restores have kept data, each with the members that took part. The oldest is first.
     package var kept: [(name: String, members: [String])] {
         var members: [String: [String]] = [:]
         for member in names {
             let renamed: [String] = ((try? Files.list(path(member))) ?? []).filter(Self.isRenamedByHand)
             for name in ((try? Files.list(keptFolder(member))) ?? []) + renamed { members[name, default: []].append(member) }
         }
-        return members.ordered { $0.key < $1.key }.map { ($0.key, $0.value) }
+        // The names are times, except with one member on each machine.
+        func time(_ name: String) -> Int64 { isSingle ? Files.stamp(keptEntry(names[0], name))?.modified ?? 0 : 0 }
+        return members.ordered { (time($0.key), $0.key) < (time($1.key), $1.key) }.map { ($0.key, $0.value) }
     }
 
     /// The members that have something under this name.

@@ -14,7 +14,7 @@ package struct MemberDirectories {
     /// Of the files that a restore makes. Nil: they stay with the user of this process.
     let owner: FileOwner?
     /// `root` is itself the data directory of the only member.
-    private var isSingle: Bool = false
+    private(set) var isSingle: Bool = false
     /// No member has its log elsewhere, so that a directory without one has lost it.
     package var holdTheirLogs = false
 

@@ -38,6 +38,12 @@ import Testing
         #expect(cluster.wait { !learner.status.isLearner })
     }
 
+    @Test func `answers to earlier heartbeats, which may still be on their way, are no sign of life`() throws {
+        let (cluster, leader, learner) = try clusterWithLearner()
+        cluster.lets = { $0.from != learner.id || $0.context.isEmpty }
+        #expect(cluster.promote(learner.id.rawValue, through: leader) == notReady)
+    }
+
     @Test func `a learner whose answers are two seconds apart is promoted`() throws {
         let (cluster, leader, learner) = try clusterWithLearner()
         cluster.lets = { $0.from != learner.id }

@@ -86,10 +86,10 @@ extension RaftNode {
         send(Message(.heartbeat, to: membership[position].id, term: term, commit: commit, context: context, detail: .leaderReport(report)))
     }
 
-    /// Asks the member for a sign of life now, instead of at the next tick.
-    package mutating func sendHeartbeat(to member: MemberID) {
+    /// Asks the member for a sign of life now, instead of at the next tick. Its answer repeats `context`, which must not be that of a read.
+    package mutating func sendHeartbeat(to member: MemberID, context: Bytes) {
         guard role == .leader, member != id, let position = membership.position(of: member) else { return }
-        sendHeartbeat(position, context: Bytes())
+        sendHeartbeat(position, context: context)
     }
 
     // MARK: Sending entries

@@ -106,15 +106,19 @@ extension Replica {
         return nil
     }
 
-    /// Any answer counts, also one to an earlier heartbeat, so a long round trip does not delay the promotion.
+    /// An answer to an earlier heartbeat does not count, because it may have been on its way when the learner died. The question is repeated,
+    /// since a heartbeat may be lost.
     private mutating func askForSignOfLife(_ promotion: PendingPromotions.Promotion) throws(MembershipError) -> PendingPromotions.Promotion {
         let isSilent: Bool = raft.memberStatus(of: promotion.member)?.silentTicks ?? 0 > configuration.electionTicks
         let isGone: Bool = isSilent && monitors.connectedSince[promotion.member] == nil
-        guard promotion.signOfLife == .unasked, !isGone else { throw .learnerNotReady }
-        raft.sendHeartbeat(to: promotion.member)
+        var askedAt: Instant = now
+        if case .awaited(let since) = promotion.signOfLife { askedAt = since }
+        let limit: Instant = askedAt + configuration.patience
+        guard now < limit, !isGone else { throw .learnerNotReady }
+        raft.sendHeartbeat(to: promotion.member, context: PendingPromotions.question(askedAt))
         var waiting: PendingPromotions.Promotion = promotion
-        waiting.signOfLife = .awaited
-        waiting.nextAttempt = now + configuration.patience
+        waiting.signOfLife = .awaited(since: askedAt)
+        waiting.nextAttempt = min(limit, now + PendingPromotions.retry)
         return waiting
     }
 
@@ -186,17 +190,22 @@ struct PendingPromotions {
         var signOfLife: SignOfLife = .unasked
     }
 
-    enum SignOfLife { case unasked, awaited, received }
+    enum SignOfLife: Equatable { case unasked, awaited(since: Instant), received }
 
     var underWay: [UInt64: Promotion] = [:]
     var next: UInt64 = 1
 
     static let retry = Interval.milliseconds(500)
 
+    /// The context of the heartbeat. It is longer than that of a read.
+    static func question(_ askedAt: Instant) -> Bytes { Bytes("sign of life for a promotion at \(askedAt.nanoseconds)") }
+
     /// The messages have come by streams that this member has opened, so nobody else can have sent them.
     mutating func noteAnswers(_ messages: [Message], now: Instant) {
-        for (number, promotion) in underWay where promotion.signOfLife == .awaited {
-            let hasAnswered: Bool = messages.contains { $0.from == promotion.member && ($0.kind == .heartbeatResponse || $0.kind == .appendResponse) }
+        for (number, promotion) in underWay {
+            guard case .awaited(let askedAt) = promotion.signOfLife else { continue }
+            let question: Bytes = Self.question(askedAt)
+            let hasAnswered: Bool = messages.contains { $0.from == promotion.member && $0.kind == .heartbeatResponse && $0.context == question }
             guard hasAnswered else { continue }
             underWay[number]?.signOfLife = .received
             underWay[number]?.nextAttempt = now

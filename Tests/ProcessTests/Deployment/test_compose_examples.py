@@ -72,21 +72,21 @@ def test_a_cluster_grows_to_five_members_as_its_comment_says(checkout):
     checkout.do(f"{start} && {put}")
 
     def join(name):
-        added = until(lambda: checkout.do(add.replace("etcd3", name)), checkout.logs, pause=1)
-        until(lambda: checkout.do(promote.replace("ID", re.search(r"Member +(\w+) added", added)[1])), checkout.logs, pause=1)
+        checkout.do(f"{add} && {promote}".replace("etcd3", name))
         assert "world" in until(lambda: checkout.do(f"docker compose exec {name} etcdctl get hello"), checkout.logs, pause=1)
 
     join("etcd3")
     service = re.search(r"(?m)^  etcd3:\n(    .*\n)+", file.read_text())[0]
-    file.write_text(file.read_text().replace(service, service + service.replace("etcd3", "etcd4")) + "  etcd4:\n")
+    text = file.read_text()
+    for fourth, separator in ((service, ""), ("etcd3=http://etcd3:2380", ","), ('"etcd3:/members/etcd3"', ", ")):
+        text = text.replace(fourth, fourth + separator + fourth.replace("etcd3", "etcd4"))
+    file.write_text(text + "  etcd4:\n")
     checkout.do(start)
     join("etcd4")
-    lost = re.search(r"(\w+), started, etcd1,", checkout.do("etcdctl member list"))[1]
-    for removal in re.findall(r"`(docker \w+ rm .*?)`", file.read_text()):
-        checkout.do(removal.replace("PROJECT", checkout.folder.name))
-    until(lambda: "etcd1" not in checkout.run(f"etcdctl member remove {lost}; etcdctl member list").stdout, checkout.logs, pause=1)
+    checkout.do(f"docker compose rm --stop --force etcd1 && docker volume rm {checkout.folder.name}_etcd1")
+    checkout.do(re.search(r"`(docker compose run .* restore-member etcd1)`", text)[1])
     checkout.do(start)
-    join("etcd1")
+    assert "world" in until(lambda: checkout.do("docker compose exec etcd1 etcdctl get hello"), checkout.logs, pause=1)
     checkout.do("docker compose stop etcd0 etcd1")
     until(lambda: checkout.do("etcdctl put through proxy"), checkout.logs, pause=1)
 

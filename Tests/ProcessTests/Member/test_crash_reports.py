@@ -139,9 +139,9 @@ def test_a_member_under_the_units_filter_prints_all_stacks(stopped, number):
 
 
 def test_sigquit_dumps_no_core(stopped, tmp_path):
-    stopped.prefix = ["env", f"--chdir={tmp_path}", "prlimit", "--core=unlimited"]
+    stopped.prefix = ["env", f"--chdir={tmp_path}", "prlimit", "--core=100000"]
     stopped.start().signal(signal.SIGQUIT)
-    ending = os.waitid(os.P_PID, stopped.process.pid, os.WEXITED | os.WNOWAIT)
+    ending = until(lambda: os.waitid(os.P_PID, stopped.process.pid, os.WEXITED | os.WNOWAIT | os.WNOHANG), stopped.log)
     assert (ending.si_code, ending.si_status) == (os.CLD_KILLED, signal.SIGQUIT)
 
 

@@ -7,7 +7,8 @@ import Offline
 enum SaveCommand {
     static var command: Command {
         Command(
-            "save <file>", "Save a snapshot of the cluster", text: "An existing file is not overwritten. The new file belongs to the owner of its folder.",
+            "save <file>", "Save a snapshot of the cluster",
+            text: "An existing file is not overwritten. The new file belongs to the owner of its folder.",
             examples: "docker compose run --rm etcd-admin save backup.db"
         ) { invocation throws(ExitError) in
             let admin = try AdminContext(invocation)

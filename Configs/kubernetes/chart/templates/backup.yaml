@@ -66,7 +66,7 @@ spec:
             - {name: client, mountPath: /etc/etcd/client, readOnly: true}
             {{- end }}
             {{- if .Values.auth.rbac.rootPassword }}
-            - {name: root, mountPath: /etc/etcd/root, readOnly: true}
+            - {name: root-password, mountPath: /etc/etcd/root, readOnly: true}
             {{- end }}
         {{- end }}
         {{- if $hasSource }}
@@ -84,7 +84,7 @@ spec:
         - {name: backup, persistentVolumeClaim: {claimName: {{ include "etcd-swift.backupClaimName" . | quote }}}}
         {{- end }}
         {{- if and $backup.enabled .Values.auth.rbac.rootPassword }}
-        - {name: root, secret: {secretName: {{ include "etcd-swift.fullname" . | quote }}, items: [{key: etcd-root-password, path: password}]}}
+        - {name: root-password, secret: {secretName: {{ include "etcd-swift.fullname" . | quote }}, items: [{key: etcd-root-password, path: password}]}}
         {{- end }}
         {{- if and $backup.enabled $client.secureTransport }}
         - name: client

@@ -182,22 +182,11 @@ def test_secrets_with_other_keys_give_the_password_the_certificates_and_signed_t
 @pytest.fixture
 def bucket(node):
     """The values for a storage that the pods reach."""
-    host, port = node.network.machine.host, free_port()
-    log = node.directory / "storage.log"
-    with open(log, "w") as output:
-        server = subprocess.Popen(
-            [sys.executable, "-m", "moto.server", "-H", host, "-p", str(port)], stdout=output, stderr=output,
-            env=os.environ | {"INITIAL_NO_AUTH_ACTION_COUNT": "4"})
-    try:
-        until(lambda: "Running on" in log.read_text(), log.read_text)
-        storage = s3.Storage(f"http://{host}:{port}")
+    with s3.storage(node.network.machine.host) as storage:
         node.secrets["aws"] = {name: text.encode() for name, text in storage.variables.items() if name != "AWS_REGION"}
         place = {"url": "s3://backups/$(ETCD_BACKUP_USER) it's", "endpoint": storage.endpoint, "region": s3.REGION, "existingSecret": "aws"}
         yield {"backup.s3": place}
         assert storage.names() and all(name.startswith("$(ETCD_BACKUP_USER) it's/") for name in storage.names())
-    finally:
-        server.kill()
-        server.wait()
 
 
 @pytest.mark.parametrize("place", ["volume", "bucket"])

@@ -51,10 +51,10 @@ def _running(command: list[str], variables: dict[str, str], greeting: str):
 
 
 @contextlib.contextmanager
-def _moto(port: int):
+def _moto(host: str, port: int):
     # The server checks signatures from its fourth request on.
-    with _running([sys.executable, "-m", "moto.server", "-H", "127.0.0.1", "-p", str(port)], {"INITIAL_NO_AUTH_ACTION_COUNT": "3"}, "Running on"):
-        anyone = connect(f"http://127.0.0.1:{port}", "iam")
+    with _running([sys.executable, "-m", "moto.server", "-H", host, "-p", str(port)], {"INITIAL_NO_AUTH_ACTION_COUNT": "3"}, "Running on"):
+        anyone = connect(f"http://{host}:{port}", "iam")
         anyone.create_user(UserName="operator")
         anyone.put_user_policy(UserName="operator", PolicyName="everything", PolicyDocument=EVERYTHING)
         made = anyone.create_access_key(UserName="operator")["AccessKey"]
@@ -62,18 +62,18 @@ def _moto(port: int):
 
 
 @contextlib.contextmanager
-def _minio(port: int):
+def _minio(host: str, port: int):
     key, secret = "operator", "s3cr3t/of+minio="
     variables = {"MINIO_ROOT_USER": key, "MINIO_ROOT_PASSWORD": secret, "MINIO_SITE_REGION": REGION, "MINIO_BROWSER": "off", "MINIO_UPDATE": "off"}
     with tempfile.TemporaryDirectory() as folder:
-        command = [os.environ["MINIO"], "server", "--address", f"127.0.0.1:{port}", "--certs-dir", f"{folder}/certs", f"{folder}/data"]
+        command = [os.environ["MINIO"], "server", "--address", f"{host}:{port}", "--certs-dir", f"{folder}/certs", f"{folder}/data"]
         with _running(command, variables, "API:"):
             yield key, secret
 
 
 @contextlib.contextmanager
-def storage():
+def storage(host="127.0.0.1"):
     port = free_port()
     server = _minio if "MINIO" in os.environ else _moto
-    with server(port) as (key, secret):
-        yield Storage(f"http://127.0.0.1:{port}", key, secret)
+    with server(host, port) as (key, secret):
+        yield Storage(f"http://{host}:{port}", key, secret)

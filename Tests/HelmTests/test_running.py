@@ -4,7 +4,6 @@ import json
 import os
 import shutil
 import subprocess
-import sys
 
 import pytest
 from chart import render
@@ -12,7 +11,6 @@ from kubelet import Node, Pod
 
 from etcdtest import paths, s3
 from etcdtest.certificates import Authority
-from etcdtest.server import free_port
 from etcdtest.waiting import PATIENCE, until
 
 DOMAIN = "etcd-headless.default.svc.cluster.local"

@@ -187,6 +187,13 @@ def bucket(node):
         assert storage.names() and all(name.startswith("$(ETCD_BACKUP_USER) it's/") for name in storage.names())
 
 
+def test_the_backup_service_reads_a_password_of_one_line_from_the_secret(node):
+    password = PASSWORD.rstrip("\n") + " "
+    pods = install(node, {"backup.enabled": True, "auth.rbac.rootPassword": password})
+    ctl(pods[0], "put", "key", "value")
+    back_up(node)
+
+
 @pytest.mark.parametrize("place", ["volume", "bucket"])
 def test_a_cluster_that_has_lost_all_volumes_comes_back_from_its_backups(node, place, request):
     settings = {"backup.enabled": True, "auth.rbac.rootPassword": PASSWORD} | (request.getfixturevalue(place) if place == "bucket" else {})

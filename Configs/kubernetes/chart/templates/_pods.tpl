@@ -33,7 +33,9 @@ nothing about the password. Under `helm template` it is always 1, and the pods n
 - {name: POD_PASSWORD_REVISION, value: {{ include "etcd-swift.passwordRevision" $ | quote }}}
 {{- end }}
 - {name: {{ $prefix }}_USER, value: root}
-{{- if and $.Values.auth.rbac.rootPassword (eq $prefix "ETCD_BACKUP") }}
+{{- /* The service reads only the first line of a file. */}}
+{{- $fitsFile := and $.Values.auth.rbac.rootPassword (not (regexMatch "[\r\n]" $.Values.auth.rbac.rootPassword)) }}
+{{- if and $fitsFile (eq $prefix "ETCD_BACKUP") }}
 - {name: ETCD_BACKUP_PASSWORD_FILE, value: /etc/etcd/root/password}
 {{- else }}
 - {name: {{ $prefix }}_PASSWORD, valueFrom: {{ include "etcd-swift.rootPassword" $ }}}

@@ -66,7 +66,8 @@ def test_a_given_password_also_works_when_helm_cannot_read_the_secret(etcd):
         etcd.kubectl("apply", "--filename=-", text=etcd.rendered(SINGLE | values))
         etcd.connect()
         etcd.settle()
-    assert etcd.client.post("auth/authenticate", {"name": "root", "password": "chosen"})["token"]
+    # The pod's specification is the same for both given passwords, so no rollout shows when the pod has restarted.
+    etcd.until(lambda: etcd.client.post("auth/authenticate", {"name": "root", "password": "chosen"})["token"], "root has the new password")
     etcd.until(lambda: etcd.kubectl("exec", "etcd-0", "--", "etcdctl", "put", "a", "b"), "the pod can log in")
 
 

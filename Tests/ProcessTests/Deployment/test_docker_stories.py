@@ -68,7 +68,7 @@ def test_the_manuals_single_containers(engine, shell):
 def test_the_readmes_stories(engine, shell, way):
     compose = "docker compose" if way == "static" else f"docker compose -f compose/{way}.yml"
     commands = list(stories())
-    for word in ("up", "add-learner", "promote", "cp", "restore-member", "restore", "down"):
+    for word in ("up", "add-learner", "promote", "save", "restore-member", "restore", "down"):
         assert any(word in command.split() for command, _ in commands), f"the README has no {word}"
     for command, pattern in commands:
         assert command.startswith("docker compose "), command

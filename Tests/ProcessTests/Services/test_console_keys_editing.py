@@ -151,7 +151,7 @@ def test_saving_changes_only_the_bytes_that_were_edited(member, client, browser)
     page = browser.open(address(member))
     for key, (_, typed, after) in cases.items():
         row(page, key.decode()).click()
-        expect(panel(page).get_by_role("heading")).to_have_text(key.decode())
+        expect(panel(page).get_by_role("heading", level=2)).to_have_text(key.decode())
         edit(page, typed)
         save(page)
         assert stored(client, key).value == after

@@ -12,10 +12,14 @@ final class UptimeProbe: HTTP1ClientHandler, TimerHandler {
     private let url: TransportURL
     private var connection: HTTP1ClientConnection?
     private var runningSince: Instant?
+    private var connectedAt: Instant = Clock.now
     private var timer: TimerID = .none
 
     /// Shorter than Docker's first pause before a restart, which is 100 ms.
     private static let interval: Interval = .milliseconds(80)
+
+    /// Docker gives the address of a member that has exited to the next container, so the name is looked up again after this time.
+    private static let connectionLifetime: Interval = .seconds(4)
 
     init(_ url: TransportURL, context: HTTP1ClientContext) {
         self.url = url
@@ -30,7 +34,7 @@ final class UptimeProbe: HTTP1ClientHandler, TimerHandler {
 
     func timerFired(_ tag: UInt64, now: Instant) {
         timer = context.loop.schedule(now + Self.interval, self)
-        guard let connection, !connection.isClosed else { return connect() }
+        guard let connection, !connection.isClosed, now - connectedAt < Self.connectionLifetime else { return connect() }
         if !connection.serverAddress.isEmpty { noteRunning() }
     }
 
@@ -38,6 +42,8 @@ final class UptimeProbe: HTTP1ClientHandler, TimerHandler {
         var request = HTTP1ClientRequest("GET", "/version")
         request.lookupTimeout = .seconds(1)
         request.connectTimeout = .seconds(2)
+        connection?.close()
+        connectedAt = Clock.now
         connection = HTTP1ClientConnection(context, url: url)
         connection?.begin(request, self)
     }

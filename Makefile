@@ -311,8 +311,8 @@ check-generated: ## check that the generated code is up to date
 	@.ci/debug-build.sh --product wire-generator
 	Sources/Executables/wire-generator/generate.sh --check
 
-# Reads the built programs and the alert rules.
-references: ## generate the pages of flags, metrics and alerts
+# Writes the pages of flags, metrics, alerts and doctor's findings.
+references: ## generate the reference pages
 	@Sources/Scripts/setup.sh packages venv
 	@Sources/Scripts/release.sh etcd-suite
 	$(PYTHON) Tests/Support/references.py

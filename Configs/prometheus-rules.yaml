@@ -58,7 +58,7 @@ groups:
             {{- range printf "up{job=%q} == 0" $labels.job | query | sortByLabel "instance" }}; {{ .Labels.instance }} is down{{ end }}
             {{- range printf "sum by (To) (rate(etcd_network_peer_sent_failures_total{job=%q}[2m])) > 0.01" $labels.job | query }}; member
             {{ .Labels.To }} cannot be reached{{ end }}
-          action: Read the log of the member that is down, and start the member. If its disk is lost, see docs/recover/recovery.md#replace-a-member.
+          action: Read the log of the member that is down, and start the member. If its disk is lost, see docs/guide/recovery.md#replace-a-member.
 
       # A target that is down keeps its last role for a day. One that answers without a member's metrics is waiting to be added.
       - record: instance:etcd_voter:up
@@ -82,7 +82,7 @@ groups:
           summary: >-
             only {{ $value }} voter(s) of {{ $labels.job }} are up: the cluster cannot accept writes
             {{- range printf "up{job=%q} == 0" $labels.job | query | sortByLabel "instance" }}; {{ .Labels.instance }} is down{{ end }}
-          action: Start the missing members. Restore a snapshot only if a majority of the members is permanently lost. See docs/recover/recovery.md#no-leader.
+          action: Start the missing members. Restore a snapshot only if a majority of the members is permanently lost. See docs/guide/recovery.md#no-leader.
 
       - alert: etcdNoLeader
         expr: etcd_server_has_leader{job=~".*etcd.*"} == 0
@@ -92,7 +92,7 @@ groups:
           summary: "{{ $labels.instance }} of {{ $labels.job }} has no leader"
           action: >-
             If the other members have a leader, check the peer certificates and this member's connections to them on port 2380. Otherwise see
-            docs/recover/recovery.md#no-leader.
+            docs/guide/recovery.md#no-leader.
 
       # Every member reports every alarm, with the ID of the member that it is about.
       - alert: etcdCorruptAlarm
@@ -113,7 +113,7 @@ groups:
           summary: >-
             {{ $labels.job }} rejects writes because of the alarm NOSPACE for member {{ $labels.server_id }}
             {{- range printf "etcd_server_id{job=%q, server_id=%q}" $labels.job $labels.server_id | query }} at {{ .Labels.instance }}{{ end }}
-          action: Run `etcdctl doctor`, which shows what uses the space. See docs/recover/recovery.md#no-space.
+          action: Run `etcdctl doctor`, which shows what uses the space. See docs/guide/recovery.md#no-space.
 
       - alert: etcdHighNumberOfLeaderChanges
         expr: max by (job) (increase(etcd_server_leader_changes_seen_total{job=~".*etcd.*"}[15m])) >= 4
@@ -121,7 +121,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }} has changed its leader {{ $value | humanize }} times in 15 minutes"
-          action: Look for members that restart, slow disks, packet loss and CPU throttling. Then see docs/operate/failover.md#choose-the-election-timeout.
+          action: Look for members that restart, slow disks, packet loss and CPU throttling. Then see docs/guide/failover.md#choose-the-election-timeout.
 
       - alert: etcdHighNumberOfFailedGRPCRequests
         expr: |
@@ -134,7 +134,7 @@ groups:
           summary: "{{ $value | humanize }}% of {{ $labels.grpc_method }} calls fail on {{ $labels.instance }}"
           action: >-
             Look at `grpc_code` in `grpc_server_handled_total`. For `Unavailable`, check the leader. `ResourceExhausted` means that the database is
-            full or another limit was reached (docs/operate/resources.md). `FailedPrecondition` often means that a prefix quota was reached.
+            full or another limit was reached (docs/reference/resources.md). `FailedPrecondition` often means that a prefix quota was reached.
 
       - alert: etcdHighNumberOfFailedGRPCRequests
         expr: |
@@ -147,7 +147,7 @@ groups:
           summary: "{{ $value | humanize }}% of {{ $labels.grpc_method }} calls fail on {{ $labels.instance }}"
           action: >-
             Look at `grpc_code` in `grpc_server_handled_total`. For `Unavailable`, check the leader. `ResourceExhausted` means that the database is
-            full or another limit was reached (docs/operate/resources.md). `FailedPrecondition` often means that a prefix quota was reached.
+            full or another limit was reached (docs/reference/resources.md). `FailedPrecondition` often means that a prefix quota was reached.
 
       # Needs --metrics=extensive. Lock and Campaign wait for others by design.
       - alert: etcdGRPCRequestsSlow
@@ -169,7 +169,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "the round-trip time from {{ $labels.instance }} to member {{ $labels.To }} is {{ $value | humanizeDuration }}"
-          action: Check the network and the CPU load of both members. If they are far apart, see docs/operate/failover.md#choose-the-election-timeout.
+          action: Check the network and the CPU load of both members. If they are far apart, see docs/guide/failover.md#choose-the-election-timeout.
 
       - alert: etcdHighNumberOfFailedProposals
         expr: rate(etcd_server_proposals_failed_total{job=~".*etcd.*"}[15m]) > 5
@@ -177,7 +177,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value | humanize }} writes per second on {{ $labels.instance }} are not committed in time"
-          action: Look for elections and slow disks, and see docs/operate/failover.md#partial-failures.
+          action: Look for elections and slow disks, and see docs/reference/failover-details.md#partial-failures.
 
       - alert: etcdHighFsyncDurations
         expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~".*etcd.*"}[5m])) > 0.5
@@ -217,7 +217,7 @@ groups:
           summary: "the database of {{ $labels.instance }} has reached {{ $value | humanize }}% of its quota; at 100%, writes are rejected"
           action: >-
             `etcdctl doctor` shows what uses the space. On an upstream member, the quota applies to the whole file, including free space. Raise the
-            quota or compact, and delete keys only as a last resort. See docs/recover/recovery.md#no-space.
+            quota or compact, and delete keys only as a last resort. See docs/guide/recovery.md#no-space.
 
       - alert: etcdExcessiveDatabaseGrowth
         expr: |
@@ -232,7 +232,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "the database of {{ $labels.instance }} is growing so fast that writes will be rejected within four hours"
-          action: Check that compactions run. `etcdctl du` and `etcdctl top` show which client is writing. To limit that client, see docs/operate/quotas.md.
+          action: Check that compactions run. `etcdctl du` and `etcdctl top` show which client is writing. To limit that client, see docs/reference/quotas.md.
 
       - alert: etcdDatabaseHighFragmentationRatio
         expr: |
@@ -258,7 +258,7 @@ groups:
           summary: "the proxy {{ $labels.instance }} cannot find a member that accepts requests"
           action: >-
             The proxy's log gives the reason for each member. If the cluster is healthy, check the proxy's endpoints and certificates
-            (docs/operate/proxy.md).
+            (docs/guide/proxy.md).
 
       # A service without the gauge retries at least every five minutes, so its counter shows the same.
       - alert: etcdBackupFailing
@@ -305,7 +305,7 @@ groups:
           summary: "the cluster that {{ $labels.instance }} backs up has lost data or was restored"
           action: >-
             After a planned restore, no action is needed. Otherwise restore the last state before the loss, which `etcd-backup fetch` reports. See
-            docs/recover/backups.md#when-the-cluster-has-lost-data.
+            docs/reference/backups-details.md#when-the-cluster-has-lost-data.
 
       - alert: etcdBackupChangesBehind
         expr: etcd_backup_changes_lag_seconds > 30
@@ -327,7 +327,7 @@ groups:
           summary: "the continuous backup of {{ $labels.instance }} has a gap; revisions in the gap cannot be restored"
           action: >-
             The log of `etcd-backup` gives the reason. Check with `etcd-backup list --periods` that a new period has begun; see
-            docs/recover/continuous-backups.md#gaps.
+            docs/reference/continuous-backups.md#gaps.
 
       # A resource that fails is tried again within seconds, so its failures keep coming.
       - alert: etcdConfdResourceFailing
@@ -356,7 +356,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has lost its database, and has not received a copy from the leader"
-          action: Check that the cluster has a leader and that the member has free disk space. See docs/recover/recovery.md#the-database-file-is-damaged.
+          action: Check that the cluster has a leader and that the member has free disk space. See docs/guide/recovery.md#the-database-file-is-damaged.
 
       - alert: etcdDiskStalled
         expr: etcd_swift_disk_stalled{job=~".*etcd.*"} == 1
@@ -364,21 +364,21 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "the write-ahead log disk of {{ $labels.instance }} is not responding"
-          action: Check the disk; a restart does not help. See docs/recover/recovery.md#a-disk-stalls-or-is-slow.
+          action: Check the disk; a restart does not help. See docs/guide/recovery.md#a-disk-stalls-or-is-slow.
 
       - alert: etcdDiskNearlyFull
         expr: etcd_swift_disk_nearly_full{job=~".*etcd.*"} == 1
         labels: {severity: critical}
         annotations:
           summary: "the write-ahead log disk of {{ $labels.instance }} is nearly full"
-          action: Free disk space before the member exits, but do not delete any write-ahead log files. See docs/recover/recovery.md#no-space.
+          action: Free disk space before the member exits, but do not delete any write-ahead log files. See docs/guide/recovery.md#no-space.
 
       - alert: etcdSplitBrain
         expr: etcd_swift_split_brain{job=~".*etcd.*"} == 1
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} and one of its peers serve different histories of the cluster"
-          action: Both sides accept writes. Run `etcdctl doctor`, and stop one side. See docs/recover/histories.md#split-brain.
+          action: Both sides accept writes. Run `etcdctl doctor`, and stop one side. See docs/reference/histories.md#split-brain.
 
       - alert: etcdMembersOfOtherOrigin
         expr: etcd_swift_members_of_other_origin{job=~".*etcd.*"} > 0
@@ -389,8 +389,9 @@ groups:
             {{ $labels.instance }} rejects {{ $value }} member(s) that started from different data, or that report it as removed or as part of another
             cluster
           action: >-
-            Do not delete any data. If the log contains `this member began with`, see docs/recover/recovery.md#members-were-restored-differently. Otherwise see
-            docs/recover/recovery.md#a-process-is-left-from-an-earlier-cluster.
+            Do not delete any data. If the log contains `this member began with`, see
+            docs/reference/recovery-details.md#members-were-restored-differently. Otherwise see
+            docs/reference/recovery-details.md#a-process-is-left-from-an-earlier-cluster.
 
       # Only the leader has these series. Without its name, the alert outlasts an election.
       - alert: etcdStandbyBehind
@@ -415,7 +416,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.job }} is fenced and not serving, because another history of its cluster has taken precedence"
-          action: Keep the member's data, and see docs/recover/histories.md#a-member-is-fenced.
+          action: Keep the member's data, and see docs/reference/histories.md#a-member-is-fenced.
 
       - alert: etcdMemberShutOut
         expr: etcd_swift_shut_out{job=~".*etcd.*"} == 1
@@ -425,7 +426,7 @@ groups:
           summary: "{{ $labels.instance }} of {{ $labels.job }} is fenced and not serving after a forced failover to another site"
           action: >-
             Keep the member's data, which may contain the last writes before the failover. Start all members of its site, and let them rejoin
-            (docs/operate/sites.md#failback).
+            (docs/reference/sites.md#failback).
 
       # The proxy and the other services count them too, whatever their job is called.
       - alert: etcdLogLinesDropped
@@ -441,7 +442,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "the {{ $labels.certificate }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
-          action: Replace the certificate files; no restart is needed. See docs/operate/security.md#renew-certificates.
+          action: Replace the certificate files; no restart is needed. See docs/guide/security.md#renew-certificates.
 
       - alert: etcdCertificateFilesRejected
         expr: etcd_swift_tls_files_rejected{job=~".*etcd.*"} == 1
@@ -457,7 +458,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "a rollback of {{ $labels.instance }} to upstream etcd is at risk, or not possible"
-          action: Run `etcdctl cluster status`, which shows the cause. See docs/operate/upgrades.md#roll-back-a-trial.
+          action: Run `etcdctl cluster status`, which shows the cause. See docs/guide/upgrades.md#roll-back-a-trial.
 
       - alert: etcdClientWithManyWatches
         expr: etcd_swift_client_watches{job=~".*etcd.*"} > 50000

@@ -3,7 +3,7 @@
 #   docker compose -f compose/discovery.yml up --detach
 #
 # Its token "etcd-swift" is for a cluster of three. A member that has data does not need the service any more, so this file can also start it
-# elsewhere. docs/start/compose.md describes the ports, the fourth member and restores. A member without data that is to join by
+# elsewhere. docs/guide/compose.md describes the fourth member and the other tasks. A member without data that is to join by
 # ETCD_INITIAL_CLUSTER needs ETCD_DISCOVERY= (empty).
 name: ${ETCD_PROJECT:-etcd}
 include: [monitoring.yml, backup.yml, confd.yml, metad.yml]

@@ -3,7 +3,7 @@
 #   docker compose -f compose/dns.yml up --detach
 #
 # The service "dns" has the records. Docker resolves the members' names by itself, and passes on to that server what it does not know.
-# docs/start/compose.md describes the ports, the fourth member and restores. A member without data that is to join by ETCD_INITIAL_CLUSTER needs
+# docs/guide/compose.md describes the fourth member and the other tasks. A member without data that is to join by ETCD_INITIAL_CLUSTER needs
 # ETCD_DISCOVERY_SRV= (empty).
 #
 # `docker stack deploy` gives no container a fixed address, which the DNS server needs: use static.yml or discovery.yml there.

@@ -4,7 +4,7 @@
 #   docker compose -f compose/sites.yml run --rm etcdctl cluster status
 #   docker compose -f compose/sites.yml run --rm etcdctl site move west
 #
-# docs/start/compose-sites.md tells how a site is lost, the other takes over, and the first rejoins. The members' data says who votes, so
+# docs/reference/sites.md tells how a site is lost, the other takes over, and the first rejoins. The members' data says who votes, so
 # this file stays as it is.
 # The cluster has its own project, since its members are not those of static.yml.
 name: ${ETCD_PROJECT:-etcd}-sites

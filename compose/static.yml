@@ -4,7 +4,7 @@
 #   etcdctl --endpoints=http://127.0.0.1:2379 put hello world
 #
 # The console is at http://127.0.0.1:2379/ui. The variables come from compose/.env or the shell, and common.yml has the settings that all members
-# share. For a short file that you can copy into your own project, see the folder examples. The manual is docs/start/compose.md.
+# share. For a short file that you can copy into your own project, see the folder examples. The manual is docs/guide/compose.md.
 name: ${ETCD_PROJECT:-etcd}
 include: [monitoring.yml, backup.yml, confd.yml, metad.yml]
 

@@ -14,7 +14,7 @@
 #
 # The proxy passes connections on without looking into them. So a member sees the certificate of each client, and knows its user by the name in it.
 # With its own certificate, which needs no user, the proxy only asks which members should get clients.
-# docs/start/compose.md describes the ports, the fourth member and restores.
+# docs/guide/compose.md describes the fourth member and the other tasks.
 #
 # The members know each other's addresses, as in static.yml. In tls-discovery.yml and tls-dns.yml they find each other. All three have the same
 # project, so each of them can start a cluster that has data. The clusters without TLS keep theirs apart, since their members have other addresses.

@@ -4,7 +4,7 @@
 #   kubectl scale statefulset etcd --replicas=3
 #
 # The pods bootstrap the cluster, follow the scale, update in turn and replace a member whose volume is lost. One that waits says why in
-# `kubectl describe pod`. docs/start/kubernetes.md has the rest, and the Helm chart with values for TLS, a root password and backups.
+# `kubectl describe pod`. docs/guide/kubernetes.md has the rest, and the Helm chart with values for TLS, a root password and backups.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: etcd, labels: {app: etcd}}

@@ -77,7 +77,7 @@ def test_the_compat_image_has_the_tags_that_the_manual_gives_to_managers(release
     version = re.match("etcd-swift-(.*)-image", archive.name)[1]
     with tarfile.open(archive) as tar:
         (image,) = json.load(tar.extractfile("manifest.json"))
-    tags = re.findall(r"`(v\S+)\.VERSION`", (paths.ROOT / "docs/start/managers.md").read_text())
+    tags = re.findall(r"`(v\S+)\.VERSION`", (paths.ROOT / "docs/reference/managers.md").read_text())
     assert image["RepoTags"] == ["etcd-swift:compat", f"etcd-swift:{version}-compat", *(f"etcd-swift/etcd:{tag}.{version}" for tag in tags)]
 
 

@@ -16,8 +16,8 @@ from etcdtest.prometheus import RULES, promtool
 
 TEXT = "it's \"a\": {{ .b }} $(C) \\ #d\n---\nkind: Pod\t<ü😀> "
 PAGES = [
-    "docs/start/kubernetes.md", "docs/reference/chart-values.md", "docs/operate/kubernetes-security.md", "docs/recover/kubernetes-backups.md",
-    "docs/recover/kubernetes-recovery.md", "docs/start/bitnami-chart.md",
+    "docs/guide/kubernetes.md", "docs/reference/chart-values.md", "docs/reference/kubernetes-details.md", "docs/guide/backups.md",
+    "docs/guide/restore.md", "docs/guide/recovery.md", "docs/reference/bitnami-chart.md",
 ]
 MANUAL = "".join((paths.ROOT / page).read_text() for page in PAGES)
 DEFAULTS = yaml.safe_load((CHART / "values.yaml").read_text())

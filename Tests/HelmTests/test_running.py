@@ -30,7 +30,7 @@ def node(tmp_path):
 
 
 def certificates(authority: Authority) -> dict[str, bytes]:
-    """A Secret as cert-manager makes it of the Certificate in docs/operate/kubernetes-security.md: without a common name."""
+    """A Secret as cert-manager makes it of the Certificate in docs/reference/kubernetes-details.md: without a common name."""
     made = authority.issue("", hosts=[f"*.{DOMAIN}", "etcd.default.svc.cluster.local"])
     return {"tls.crt": made.certificate.read_bytes(), "tls.key": made.key.read_bytes(), "ca.crt": authority.certificate.read_bytes()}
 

@@ -1,4 +1,4 @@
-"""A real kubeadm upgrades its stacked etcd from upstream's 3.5 to ours, and upstream's comes back, as in docs/start/managers.md.
+"""A real kubeadm upgrades its stacked etcd from upstream's 3.5 to ours, and upstream's comes back, as in docs/reference/managers.md.
 
 The kubelet is a stand-in that runs processes instead of images: see kubenode.py.
 """
@@ -20,7 +20,7 @@ from etcdtest.waiting import PATIENCE, until
 
 UPGRADE = "kubeadm upgrade node phase control-plane --certificate-renewal=false"
 SAVE, RESTORE = "cp /etc/kubernetes/manifests/etcd.yaml etcd.upstream.yaml", "cp etcd.upstream.yaml /etc/kubernetes/manifests/etcd.yaml"
-PAGE = (paths.ROOT / "docs/start/managers.md").read_text()
+PAGE = (paths.ROOT / "docs/reference/managers.md").read_text()
 TAGS = [tag.replace("VERSION", "0.1.0") for tag in sorted(set(re.findall(r"v3\.\d\.\d+-swift\.VERSION", PAGE)))]
 UPSTREAM_TAG = "3.5.30-0"
 SNAPSHOT_COUNT = 20

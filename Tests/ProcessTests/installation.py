@@ -76,7 +76,7 @@ def follow(machines, *steps):
 
 
 def start_three_members(machines):
-    follow(machines, "cluster.md#settings-of-a-member", "cluster.md#start-a-new-cluster")
+    follow(machines, "cluster.md#settings-of-a-member", "cluster.md#bootstrap-with-a-static-list")
 
 
 def starts_at_boot(machine):
@@ -108,8 +108,8 @@ def run_a_cluster(machines):
         shutil.copy(machines["m1"].home / "backup.db", machines[name].home)
     ask(machines["m1"], "put later value")
     a_member_that_lost_its_disk_is_restored(machines, RESTORE_MEMBER)
-    a_member_that_lost_its_disk_is_restored(machines, "recovery.md#replace-a-member")
-    follow(machines, "backups.md#restore-the-cluster", "cluster.md#add-a-member")
+    a_member_that_lost_its_disk_is_restored(machines, "recovery.md#replace-a-member-with-systemd")
+    follow(machines, "restore.md#restore-with-systemd", "cluster.md#add-a-member")
     assert set(voters(machines["m1"])) == set(machines)
     assert all(keys(machine) == written and starts_at_boot(machine) for machine in machines.values())
     a_setting_is_reloaded(machines)

@@ -1,6 +1,11 @@
-"""Writes three pages of docs/reference: flags from the help of the built programs, metrics from their /metrics, and alerts from the rules."""
+"""Writes four pages of docs/reference.
+
+Flags come from the help of the built programs, metrics from their /metrics, and alerts from the rules. Doctor's findings
+come from comments in the sources.
+"""
 
 import functools
+import os
 import pathlib
 import re
 import textwrap
@@ -13,7 +18,9 @@ from etcdtest.metrics import exposed
 from etcdtest.prometheus import RULES
 
 DOCS = paths.ROOT / "docs"
-FLAGS, METRICS, ALERTS = DOCS / "reference/flags.md", DOCS / "reference/metrics.md", DOCS / "reference/alerts.md"
+REFERENCE = DOCS / "reference"
+FLAGS, METRICS = REFERENCE / "flags.md", REFERENCE / "metrics.md"
+FINDING_NAMES = paths.ROOT / "Sources/Tools/Doctor/Finding.swift"
 NOTICE = "<!-- Written by Tests/Support/references.py. Change the texts at their source, and run `make references`. -->"
 WIDTH = 160
 # A shorter description is repeated, because that is easier to read than a reference to it.
@@ -24,29 +31,34 @@ WORTH_DESCRIBING = re.compile(r"\b0: \d|[Ss]econds|[Yy]ears|hours|days|at least|
 # Flags that a page of the manual explains, by command and page. The reference links to that page.
 EXPLAINED = {
     "etcd": {
-        "Failover": "learner-serves-clients leader-priority slow-leader-handover heartbeat-interval election-timeout",
+        "Failover": "learner-serves-clients leader-priority heartbeat-interval election-timeout",
+        "Failover-details": "slow-leader-handover",
         "Sites": "site never-lead",
-        "Configuration": "config-file environment-file feature-gates",
-        "Cluster": "auto-defrag learner-auto-promote",
-        "Recovery": "auto-disarm-nospace",
+        "Configuration": "config-file",
+        "Configuration-details": "environment-file feature-gates",
+        "Cluster-details": "auto-defrag learner-auto-promote",
+        "Recovery-details": "auto-disarm-nospace",
         "Performance": "busy-poll-time shared-turns",
         "Resources": "client-threads",
         "Upgrades": "keep-bbolt",
-        "Security": "json-cert-auth refuse-foreign-sites host-whitelist audit-log",
+        "Security": "audit-log",
+        "Security-details": "json-cert-auth refuse-foreign-sites host-whitelist",
         "Console": "enable-ui ui-read-only",
     },
-    "etcdctl doctor": {"Doctor": "certificate-days ignore max-watchers observe slow-disk slow-link"},
+    "etcdctl doctor": {"Findings": "certificate-days max-watchers slow-disk slow-link", "Diagnosis": "ignore", "Doctor": "observe"},
     "etcdctl find": {"Usage": "ignore-case show-secrets"},
     "etcdctl import": {"Export": "dry-run prefix prune whole-prefix without-lease"},
     "etcdctl quota set": {"Quotas": "bytes keys warn"},
     "etcdctl site move": {"Sites": "force"},
     "etcdctl site rejoin": {"Sites": "output"},
     "etcdctl site takeover": {"Sites": "dry-run force yes"},
-    "etcdctl timeline": {"Timeline": "kind since"},
+    "etcdctl timeline": {"Diagnosis": "kind since"},
     "etcdctl undo": {"Undo": "all-keys dry-run from identity keep-new kubernetes-namespace match only-missing to without-lease yes"},
     "etcdctl ui": {"Console": "read-only snapshot"},
-    "etcd-proxy gateway": {"Proxy": "endpoints-auto-sync-interval"},
-    "etcd-proxy grpc": {"Proxy": "auth-token cors endpoints-auto-sync-interval host-whitelist json-cert-auth namespace refuse-foreign-sites"},
+    "etcd-proxy gateway": {"Proxy-details": "endpoints-auto-sync-interval"},
+    "etcd-proxy grpc": {
+        "Proxy": "auth-token json-cert-auth namespace", "Proxy-details": "cors endpoints-auto-sync-interval host-whitelist refuse-foreign-sites",
+    },
     "etcd-backup": {"Backups": "compress continuous encrypt-to user", "S3": "s3-addressing-style s3-cacert s3-endpoint s3-part-mib s3-region"},
     "etcd-backup fetch": {"Backups": "at identity"},
     "etcd-backup list": {"Backups": "identity verify"},
@@ -76,7 +88,7 @@ def page_path(page: str) -> pathlib.Path:
 
 
 def link(page: str) -> str:
-    return f"[{page}](../{page_path(page).relative_to(DOCS)})"
+    return f"[{page.replace('-details', ' in detail')}]({os.path.relpath(page_path(page), REFERENCE)})"
 
 
 def paragraph(text: str) -> str:
@@ -292,15 +304,15 @@ def metrics_page() -> str:
 
 # Alerts
 
-def with_links(action: str) -> str:
+def with_links(text: str) -> str:
     """The path of a page, with or without an anchor, becomes a link that shows the heading."""
     def titled(path: re.Match[str]) -> str:
         titles = re.findall(r"^#+ (.*)", (DOCS / path[2]).read_text(), re.M)
         found = [title for title in titles if path[3] in (None, anchor(title))]
         assert found, f"there is no heading {path[0]}"
-        return f"[{found[0]}](../{path[1]})"
+        return f"[{found[0]}]({os.path.relpath(DOCS / path[1], REFERENCE)})"
 
-    return re.sub(r"docs/(([\w/-]+\.md)(?:#([\w-]+))?)", titled, prose(action))
+    return re.sub(r"docs/(([\w/-]+\.md)(?:#([\w-]+))?)", titled, prose(text))
 
 
 def alerts_page() -> str:
@@ -311,7 +323,7 @@ def alerts_page() -> str:
         "# Alerts", NOTICE,
         paragraph(
             "This page lists what to do for each Prometheus alert. When an alert about members fires, run `etcdctl doctor` first: it often "
-            f"reports the cause and the commands that fix it ({link('Doctor')})."),
+            f"reports the cause and the commands that fix it ({link('Diagnosis')})."),
         paragraph(
             "Each alert's summary says what is wrong, and identifies the affected member or service. "
             f"[{RULES.name}](../../{RULES.relative_to(paths.ROOT)}) has the thresholds, and {link('Monitoring')} says how to load it."),
@@ -324,12 +336,42 @@ def alerts_page() -> str:
     return "\n\n".join(blocks) + "\n"
 
 
+# Findings
+
+def finding_rows() -> list[Row]:
+    cases = FINDING_NAMES.read_text().partition("enum Name")[2].partition("\n    }")[0]
+    rows = []
+    for comment, case, name in re.findall(r'((?: +///.*\n)*) +case (\w+)(?: = "(.*)")?', cases):
+        parts = re.fullmatch(r"(.+) - Severity: (.+?)(?: - Threshold: (.+))?", " ".join(comment.replace("///", "").split()))
+        assert parts, f"the finding {case} needs a comment with its condition and its severity"
+        rows.append((code(name or case), parts[2], with_links(parts[1]), parts[3] or ""))
+    return rows
+
+
+def findings_page() -> str:
+    blocks = [
+        "# Findings of doctor", NOTICE,
+        paragraph(
+            f"This page lists the problems that `etcdctl doctor` reports. {link('Diagnosis')} shows how to run it. Each cause produces one "
+            "finding. For example, a member that lags because of its disk is reported only as `slow-disk`. Any finding becomes critical if the "
+            "problem leaves the cluster unable to survive another failure."),
+        "The last column shows the alert or other source that the threshold is based on.",
+        table(("name", "severity", "condition", "source of the threshold"), finding_rows()),
+    ]
+    return "\n\n".join(blocks) + "\n"
+
+
+# By file name. The page of flags reads the page of findings, so it is written later.
+PAGES = {
+    "findings": findings_page, "flags": flags_page, "metrics": metrics_page, "alerts": alerts_page,
+}
+
+
 def write(path: pathlib.Path, text: str) -> None:
     path.write_text(text)
     print(f"wrote {path.relative_to(paths.ROOT)}")
 
 
 if __name__ == "__main__":
-    write(FLAGS, flags_page())
-    write(METRICS, metrics_page())
-    write(ALERTS, alerts_page())
+    for name, page in PAGES.items():
+        write(REFERENCE / f"{name}.md", page())

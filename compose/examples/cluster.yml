@@ -87,7 +87,7 @@ services:
     depends_on: [etcd0, etcd1, etcd2, etcd3]
     healthcheck: {test: [CMD, etcd, healthcheck, "--endpoint=http://127.0.0.1:2381"], interval: 2s}
 
-  # Runs only on demand. A restore checks the snapshot first, and keeps the old data. See docs/recover/compose-restore.md in etcd-swift.
+  # Runs only on demand. A restore checks the snapshot first, and keeps the old data. See docs/guide/restore.md in etcd-swift.
   #
   #   back up:  docker compose run --rm etcd-admin save backup.db
   #   restore:  docker compose run --rm etcd-admin restore --keep-members backup.db && docker compose up --detach --wait

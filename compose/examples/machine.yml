@@ -8,8 +8,8 @@
 #
 # Then run `docker compose up --detach --wait` on each machine. A member that is not in ETCD_INITIAL_CLUSTER waits until it is added.
 #
-# Without TLS, everybody who reaches the ports 2379 and 2380 can change all data. docs/start/compose-machines.md in etcd-swift covers TLS, the
-# image, and how to back up and restore the cluster or one member.
+# Without TLS, everybody who reaches the ports 2379 and 2380 can change all data. docs/guide/compose-machines.md in etcd-swift covers TLS and the
+# image, and links to the procedures for backups and restores.
 services:
   etcd: &member
     image: ${ETCD_IMAGE:-etcd-swift:latest}

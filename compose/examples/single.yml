@@ -34,7 +34,7 @@ services:
       test: [CMD, etcd, healthcheck, --quorum]
       interval: 2s
 
-  # Runs only on demand. A restore checks the snapshot first, and keeps the old data. See docs/recover/compose-restore.md in etcd-swift.
+  # Runs only on demand. A restore checks the snapshot first, and keeps the old data. See docs/guide/restore.md in etcd-swift.
   #
   #   back up:  docker compose run --rm etcd-admin save backup.db
   #   restore:  docker compose run --rm etcd-admin restore backup.db && docker compose up --detach --wait

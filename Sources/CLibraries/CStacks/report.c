@@ -162,5 +162,5 @@ void report_write(const siginfo_t *signal, const ucontext_t *context) {
     print_stack(&trace, is_from_outside(signal) ? "" : " (crashed)");
     print_other_threads(is_from_outside(signal));
     print_empty_line();
-    print_line("End of the report. See docs/recover/report-a-bug.md.");
+    print_line("End of the report. See docs/reference/report-a-bug.md.");
 }

@@ -1,7 +1,7 @@
 import CommandLine
 import EtcdBase
 
-/// Writes the JSON of an export (docs/tools/export.md). Decides which bytes stand as text and which as base64, and escapes what an editor or a
+/// Writes the JSON of an export (docs/reference/export.md). Decides which bytes stand as text and which as base64, and escapes what an editor or a
 /// terminal might change or hide.
 package struct ExportText: ~Copyable {
     package static let version: Int64 = 1

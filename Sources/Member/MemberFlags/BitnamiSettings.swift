@@ -2,7 +2,7 @@ import CommandLine
 import EtcdBase
 import EtcdPlatform
 
-/// What the start scripts of the image bitnami/etcd would make of a container's variables (docs/start/images.md).
+/// What the start scripts of the image bitnami/etcd would make of a container's variables (docs/reference/images.md).
 ///
 /// Its defaults apply only in the image etcd-swift:compat, and only to a container that was written for bitnami's: one that has a variable which
 /// only that image knows, and none of the flags which that image refuses because it sets their variables. A volume

@@ -1,6 +1,6 @@
 import CStacks
 
-/// The report that a program writes to standard error after a fatal signal (docs/recover/report-a-bug.md).
+/// The report that a program writes to standard error after a fatal signal (docs/reference/report-a-bug.md).
 package enum CrashReport {
     /// Call this first in `main`. The client library does not contain this module, so applications keep their own signal handlers.
     package static func install() {

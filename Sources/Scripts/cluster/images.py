@@ -8,7 +8,7 @@ from console import output, quietly, run, say
 from topology import ROOT
 
 REPOSITORY, TREE = "etcd-swift", ROOT / ".build/image"
-# An image with this tag runs as root and has a shell (docs/start/images.md).
+# An image with this tag runs as root and has a shell (docs/reference/images.md).
 COMPAT_TAG, COMPAT_TREE = "compat", ROOT / ".build/image-compat"
 # Of the server with the members' records, with BOOTSTRAP=dns.
 DNS_IMAGE, DNS_TREE = "etcd-dns:latest", ROOT / ".build/image-dns"

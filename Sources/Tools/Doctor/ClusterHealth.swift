@@ -81,12 +81,12 @@ package struct ClusterAnswers {
         guard isSplitBetweenSites else { return Self.cureForForcedSplit }
         return
             "Keep clients away from the old site, and repair the link between the sites, which fences the "
-            + "old site. See docs/operate/sites.md, \"The old site is fenced\"."
+            + "old site. See docs/reference/sites.md, \"The old site is fenced\"."
     }
 
     private static let cureForForcedSplit: String =
         "This is split brain: each side may have writes that the other lacks. Save a snapshot of each side, and stop the side that you give up. "
-        + "If one side is a test copy, correct its addresses instead. See docs/recover/histories.md, \"Split brain\"."
+        + "If one side is a test copy, correct its addresses instead. See docs/reference/histories.md, \"Split brain\"."
 }
 
 /// Decides which members are healthy, how many voters may still fail, and whether one may be stopped. Leaves the asking to its callers.

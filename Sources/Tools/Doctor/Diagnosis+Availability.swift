@@ -36,7 +36,7 @@ extension Diagnosis {
         let evidence = "it was started with --force-new-cluster and the cluster has 1 voter, whose failure stops the cluster"
         let cure =
             "Make sure that the former members stay stopped, and remove that setting. Then add members with empty data directories. "
-            + "See docs/recover/recovery.md, \"Force a new cluster\"."
+            + "See docs/guide/recovery.md, \"Force a new cluster\"."
         findings.append(Finding(.forcedCluster, .warning, [only.id], evidence, cure: cure))
     }
 
@@ -69,19 +69,19 @@ extension Diagnosis {
                 + "ports and certificates. No acknowledged write is lost that way. "
                 + (sites.standbys.isEmpty
                     ? "Force a new cluster only if a majority can never come back."
-                    : "If their site is lost, force a failover to the standby (docs/operate/sites.md).")
+                    : "If their site is lost, force a failover to the standby (docs/reference/sites.md).")
         let evidence = effect + missing.map { "; \($0.label): \(silence(of: $0))" }.joined()
         let commands = missing.flatMap(self.commands(toStart:)) + ["etcdctl cluster status"]
         findings.append(
             Finding(
-                .noQuorum, .critical, missing.map(\.id), evidence, cure: cure + " See docs/recover/recovery.md, \"No leader\".", commands: commands))
+                .noQuorum, .critical, missing.map(\.id), evidence, cure: cure + " See docs/guide/recovery.md, \"No leader\".", commands: commands))
     }
 
     private mutating func reportNoTolerance(_ down: [Member], _ count: String) {
         if !down.isEmpty { return suspect(absence(.noTolerance, .critical, down, count + "; ")) }
         let lost = failed.filter { id in voters.contains { $0.id == id } }
         guard let cause = findings.firstIndex(where: { !lost.isDisjoint(with: $0.members) }) else {
-            let cure = "Add a third voter: two voters tolerate no more failures than one. See docs/start/cluster.md, \"Add a member\"."
+            let cure = "Add a third voter: two voters tolerate no more failures than one. See docs/guide/cluster.md, \"Add a member\"."
             return findings.append(Finding(.noTolerance, .warning, [], count, cure: cure))
         }
         findings[cause].severity = .critical
@@ -144,7 +144,7 @@ extension Diagnosis {
         }
         let cure =
             "Start it with its data; if it is running, check whether it is frozen or cut off. If it cannot come back, remove it "
-            + "and add a new member (docs/recover/recovery.md, \"Replace a member\"). \(Advice.keepData)."
+            + "and add a new member (docs/guide/recovery.md, \"Replace a member\"). \(Advice.keepData)."
         return Finding(
             name, severity, members.map(\.id), lead + evidence, cure: cure, commands: members.flatMap(commands(toStart:)))
     }
@@ -178,20 +178,22 @@ extension Diagnosis {
 
     private func cure(forBehind member: Member) -> String {
         if member.metrics?.labels(.status, "status") == ["fenced"] {
-            return "It is fenced, because another history of the cluster has taken precedence. See docs/recover/histories.md, \"A member is fenced\"."
+            return "It is fenced, because another history of the cluster has taken precedence. "
+                + "See docs/reference/histories.md, \"A member is fenced\"."
         }
         if member.metrics?[.databaseLost] == 1 {
             return "It has lost its database and waits for the leader's. Check its disk. "
-                + "See docs/recover/recovery.md, \"The database file is damaged\"."
+                + "See docs/guide/recovery.md, \"The database file is damaged\"."
         }
         // A member announces its client URLs through the log, so a listed one has had entries.
         let hasLostData: Bool = !member.listed.clientURLs.isEmpty && member.status?.raftTerm == 0 && member.status?.raftAppliedIndex == 0
         if hasLostData {
             return "It has lost its data: it has served before, and its log is empty now. The other members reject it. Put its data directory back, "
-                + "or replace the member. See docs/recover/recovery.md, \"Replace a member\"."
+                + "or replace the member. See docs/guide/recovery.md, \"Replace a member\"."
         }
         if member.metrics?[.otherOrigins] ?? 0 > 0 {
-            return "It has other data than its peers; its log says how. See docs/recover/recovery.md, \"Members were restored differently\"."
+            return "It has other data than its peers; its log says how. "
+                + "See docs/reference/recovery-details.md, \"Members were restored differently\"."
         }
         let urls = member.listed.peerURLs.joined(separator: ", ")
         return "Check the network between its peers and \(urls) in both directions, its peer certificate, and whether its disk or "

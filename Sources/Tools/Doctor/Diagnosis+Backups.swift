@@ -22,7 +22,7 @@ extension Diagnosis {
     mutating func checkBackups() {
         let failing: [Etcdserverpb.BackupReport] = backupReports.filter { $0.failing && $0.ageSeconds <= Self.reportAgeMax }
         guard !failing.isEmpty else { return }
-        let cure: String = "Correct the cause that the failure names. The service retries automatically. See docs/recover/backups.md."
+        let cure: String = "Correct the cause that the failure names. The service retries automatically. See docs/guide/backups.md."
         findings.append(Finding(.backupFailing, .warning, [], failing.map(describe).joined(separator: "; "), cure: cure))
     }
 

@@ -38,7 +38,7 @@ extension Diagnosis {
         if isAmidRestore, [.noQuorum, .noTolerance, .memberDown].contains(finding.name) {
             adapted.cure =
                 "Run join on each machine that has not joined the restored cluster. If you are undoing a restore, run put-back there instead. "
-                + "See docs/start/compose-machines.md, \"Restore a snapshot\"."
+                + "See docs/guide/restore.md, \"Restore with Compose on several machines\"."
             adapted.commands = ["\(compose) run --rm etcd-admin join  # changes nothing on a machine that has joined"]
             return adapted
         }

@@ -11,7 +11,7 @@ extension Diagnosis {
     mutating func checkHashes() {
         let cure = { (isClear: Bool) in
             (isClear
-                ? "Replace that member (docs/recover/recovery.md, \"Replace a member\"), and check its memory and disk. "
+                ? "Replace that member (docs/guide/recovery.md, \"Replace a member\"), and check its memory and disk. "
                 : "No majority agrees, so keep all data directories, and compare copies of them with `etcdutl diff` before you replace a member. ")
                 + "\(Advice.keepData). Then clear the alarm, if it is raised."
         }
@@ -24,7 +24,7 @@ extension Diagnosis {
         } else if hasAlarm("CORRUPT") {
             let cure =
                 "The members' logs show whose hash differed. Replace that member unless that has been done, then "
-                + "clear the alarm. See docs/recover/recovery.md, \"Members hold different data\"."
+                + "clear the alarm. See docs/guide/recovery.md, \"Members hold different data\"."
             let evidence = "the alarm CORRUPT is raised, so writes are refused; no difference between the members was found now"
             findings.append(Finding(.corruptAlarm, .critical, [], evidence, cure: cure, commands: ["etcdctl alarm list", "etcdctl alarm disarm"]))
         }
@@ -150,7 +150,7 @@ extension Diagnosis {
         guard !full.isEmpty, !hasAlarm("NOSPACE") else { return }
         let evidence = "the disk of \(labels(full.map(\.id))) is nearly full; a member exits when its disk is full"
         findings.append(
-            Finding(.lowSpace, .critical, full.map(\.id), evidence, cure: "Free space on that disk. See docs/recover/recovery.md, \"No space\"."))
+            Finding(.lowSpace, .critical, full.map(\.id), evidence, cure: "Free space on that disk. See docs/guide/recovery.md, \"No space\"."))
     }
 
     /// At most one finding, since all members hold the same data.
@@ -166,7 +166,7 @@ extension Diagnosis {
         if hasAlarm("NOSPACE"), !lowOnDisk.isEmpty, full.isEmpty {
             let members: [UInt64] = lowOnDisk.map(\.id)
             let evidence: String = "the alarm NOSPACE is raised, so writes are refused; the disk of \(labels(members)) is nearly full"
-            let cure: String = "Free space on that disk. The alarm is then cleared automatically. See docs/recover/recovery.md, \"No space\"."
+            let cure: String = "Free space on that disk. The alarm is then cleared automatically. See docs/guide/recovery.md, \"No space\"."
             findings.append(Finding(.noSpace, .critical, members, evidence, cure: cure))
         } else if hasAlarm("NOSPACE"), fullest.quota != nil, fullest.share < 0.5, answering.allSatisfy({ $0.metrics?.isOurs == true }) {
             let evidence: String = "the alarm NOSPACE is raised, so that writes are refused, although there is room; " + fullest.text
@@ -207,7 +207,7 @@ extension Diagnosis {
                 + "old versions, and set --auto-compaction-retention=1h on all members. Upstream members then need a defragmentation."
             : "Current keys take up the space. Raise --quota-backend-bytes on all members. Otherwise delete keys that are not needed"
                 + (facts.isForConsole ? "" : " (`etcdctl du` shows the largest prefixes)") + ", then compact and defragment."
-        return precaution + disk + cure + " See docs/recover/recovery.md, \"No space\"."
+        return precaution + disk + cure + " See docs/guide/recovery.md, \"No space\"."
     }
 
     // MARK: Versions
@@ -218,7 +218,7 @@ extension Diagnosis {
         guard groups.count > 1 else { return }
         let evidence = "the members run different versions: " + groups.map { "\($0.key) on \(labels($0.value))" }.joined(separator: "; ")
         let cure =
-            "Finish the upgrade, one member at a time, and run `etcdctl member can-stop` before stopping each member. See docs/operate/upgrades.md."
+            "Finish the upgrade, one member at a time, and run `etcdctl member can-stop` before stopping each member. See docs/guide/upgrades.md."
         findings.append(Finding(.mixedVersions, .warning, groups.dropFirst().flatMap(\.value), evidence, cure: cure))
     }
 
@@ -227,7 +227,7 @@ extension Diagnosis {
         let concerned: [Member] = answering.filter { isAtRisk($0.status?.rollback ?? "") }
         guard !concerned.isEmpty else { return }
         let evidence: String = concerned.map { "a rollback of \($0.label) is \($0.status?.rollback ?? "")" }.joined(separator: "; ")
-        let cure: String = "Remove the cause, or finish the move if you need no rollback. See docs/operate/upgrades.md, \"Roll back a trial\"."
+        let cure: String = "Remove the cause, or finish the move if you need no rollback. See docs/guide/upgrades.md, \"Roll back a trial\"."
         findings.append(Finding(.rollbackAtRisk, .warning, concerned.map(\.id), evidence, cure: cure))
     }
 }

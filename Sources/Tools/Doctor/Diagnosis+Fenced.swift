@@ -18,7 +18,7 @@ extension Diagnosis {
                 ? "run `etcdctl --endpoints=\(member.endpoint) cluster keep`. You need not restart the fenced members"
                 : "restart the fenced members. If the log asks for it, start one of them with --force-new-cluster"
             let cure: String =
-                keepOther + "To use this member's data instead, stop the other history permanently, and \(keepOwn). See docs/recover/histories.md."
+                keepOther + "To use this member's data instead, stop the other history permanently, and \(keepOwn). See docs/reference/histories.md."
             let place: String = member.otherSide.flatMap { $0.isEmpty ? nil : " The other history is at \($0.joined(separator: ", "))." } ?? ""
             let name: String = member.state?.listed.first { $0.id == member.id }?.name ?? GoText.hex(member.id)
             let evidence: String =

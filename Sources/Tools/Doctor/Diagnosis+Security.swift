@@ -23,7 +23,7 @@ extension Diagnosis {
             let owner = certificate.subject.isEmpty ? "a certificate" : "the certificate of \"\(certificate.subject)\""
             let when = left > 0 ? "expires in \(Self.time(left))" : "expired \(Self.time(-left)) ago"
             let evidence = "\(owner) \(when): \(uses.map(\.place).joined(separator: ", "))"
-            let cure = "Replace the certificate; members reload it without a restart. See docs/operate/security.md, \"Renew certificates\"."
+            let cure = "Replace the certificate; members reload it without a restart. See docs/guide/security.md, \"Renew certificates\"."
             let members = Set(uses.compactMap(\.member)).ordered()
             findings.append(
                 Finding(left > 0 ? .certificateExpiring : .certificateExpired, left > 0 ? .warning : .critical, members, evidence, cure: cure))
@@ -113,13 +113,13 @@ extension Diagnosis {
         guard !clients.isEmpty else {
             let cure =
                 "Require certificates on the peer port (--peer-client-cert-auth): users and roles do not "
-                + "apply. See docs/operate/security.md, \"TLS between members\"."
+                + "apply. See docs/guide/security.md, \"TLS between members\"."
             return findings.append(Finding(.openPeerPort, .warning, [], ofPeers + ", and not only from its own machine", cure: cure))
         }
         let evidence = "the cluster is open: \(clients) can be used without a user or a certificate, and not only from its own machine"
         let cure =
             "Enable authentication, or require client certificates (--client-cert-auth), or listen on a loopback address only. "
-            + "See docs/operate/security.md."
+            + "See docs/guide/security.md."
         let commands = ["etcdctl user add root", "etcdctl user grant-role root root", "etcdctl auth enable"]
         findings.append(Finding(.openCluster, .warning, [], evidence + (peers.isEmpty ? "" : "; " + ofPeers), cure: cure, commands: commands))
     }

@@ -21,7 +21,7 @@ extension Diagnosis {
         failed.formUnion(ids)
         let cure: String =
             "When these members are running and can reach the other site, make them its standby. That first saves "
-            + "the writes that only they have. See docs/operate/sites.md, \"Failback\"."
+            + "the writes that only they have. See docs/reference/sites.md, \"Failback\"."
         findings.append(
             Finding(
                 .shutOut, hasQuorum ? .warning : .critical, ids, "another site has taken over, and these members serve nothing", cure: cure,

@@ -50,7 +50,7 @@ extension Diagnosis {
             cure += " Until then, let \(fast.label) lead."
             commands = ["ETCDCTL_ENDPOINTS=\(url) etcdctl move-leader \(GoText.hex(fast.id))"]
         }
-        cure += " See docs/recover/recovery.md, \"A disk stalls or is slow\"."
+        cure += " See docs/guide/recovery.md, \"A disk stalls or is slow\"."
         suspect(Finding(.slowDisk, severity, [member.id], signs.joined(separator: "; "), cure: cure, commands: commands))
     }
 
@@ -146,7 +146,7 @@ extension Diagnosis {
         }
     }
 
-    private static let whoWatches = "See docs/operate/monitoring.md, \"Find a heavy client\"."
+    private static let whoWatches = "See docs/guide/monitoring.md, \"Find a heavy client\"."
 
     private func leak(at member: Member, _ evidence: String) -> Finding {
         let most = member.metrics?.series[.clientWatches]?.max { $0.value < $1.value }

@@ -8,7 +8,7 @@ import EtcdWire
 package struct Diagnosis {
     typealias Member = DoctorFacts.Member
 
-    /// The thresholds that flags change. docs/recover/doctor.md gives the source of each.
+    /// The thresholds that flags change. `Finding.Name` gives the source of each.
     package struct Limits {
         package var syncSeconds = 0.025
         package var roundTripSeconds = 0.1

@@ -1,4 +1,4 @@
-"""The end of a day: with all causes gone, an operator makes the cluster whole by the procedures of docs/recover/recovery.md."""
+"""The end of a day: with all causes gone, an operator makes the cluster whole by the procedures of docs/guide/recovery.md."""
 
 import contextlib
 import functools

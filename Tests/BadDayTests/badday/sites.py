@@ -1,4 +1,4 @@
-"""What an operator does with two sites, by docs/operate/sites.md: the planned move, the takeover and the way back."""
+"""What an operator does with two sites, by docs/reference/sites.md: the planned move, the takeover and the way back."""
 
 import concurrent.futures
 import contextlib

@@ -1,4 +1,4 @@
-"""Lookups, forms of addresses and proxies (docs/operate/networking.md), each in a network namespace of its own."""
+"""Lookups, forms of addresses and proxies (docs/reference/networking.md), each in a network namespace of its own."""
 
 import contextlib
 import os

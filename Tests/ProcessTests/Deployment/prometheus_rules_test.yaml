@@ -585,7 +585,7 @@ tests:
           - exp_labels: {job: etcd-other, server_id: "2", severity: critical}
             exp_annotations:
               summary: etcd-other rejects writes because of the alarm NOSPACE for member 2 at o
-              action: Run `etcdctl doctor`, which shows what uses the space. See docs/recover/recovery.md#no-space.
+              action: Run `etcdctl doctor`, which shows what uses the space. See docs/guide/recovery.md#no-space.
 
   - name: a member that waits to be added is no voter
     interval: 1m
@@ -602,4 +602,4 @@ tests:
           - exp_labels: {job: etcd, severity: critical}
             exp_annotations:
               summary: "only 1 voter(s) of etcd are up: the cluster cannot accept writes; b is down; c is down"
-              action: Start the missing members. Restore a snapshot only if a majority of the members is permanently lost. See docs/recover/recovery.md#no-leader.
+              action: Start the missing members. Restore a snapshot only if a majority of the members is permanently lost. See docs/guide/recovery.md#no-leader.

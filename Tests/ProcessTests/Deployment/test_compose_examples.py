@@ -9,13 +9,18 @@ import pytest
 
 from etcdtest import paths, releases
 from etcdtest.waiting import until
-from test_compose_page import Reader
+from test_compose_page import BACKUPS, RECOVERY, RESTORE, Reader
 from test_compose_project import only_long
 from test_connect_page import example
 from user_checkout import Checkout
 
 EXAMPLES = paths.ROOT / "compose/examples"
-PAGE = "docs/recover/compose-restore.md"
+# The guide shows the restore for the repository's cluster. If all volumes are lost, no earlier data is kept.
+RESTORE_CHANGES = {
+    "single.yml": {"etcd0, etcd1, etcd2…": "etcd from backup.db", "The earlier data is kept as …": "…"},
+    "cluster.yml": {
+        "restore backup.db": "restore --keep-members backup.db", "etcd0, etcd1, etcd2…": "… from backup.db", "The earlier data is kept as …": "…"},
+}
 
 
 @pytest.fixture
@@ -57,11 +62,11 @@ def test_one_member_keeps_its_data_and_takes_a_password(checkout):
     checkout.do("docker compose up --detach --wait")
     assert "user name is empty" in checkout.refused("etcdctl get hello")
     assert checkout.do("docker compose exec etcd etcdctl get hello 2>/dev/null") == "hello\nworld\n"
-    reader = Reader(checkout, PAGE)
-    reader.follow("Back up a single member")
+    reader = Reader(checkout)
+    reader.follow(BACKUPS, "Save a snapshot with Compose")
     reader.etcdctl("put hello later", "etcd")
     assert "run --rm etcd-admin restore" in checkout.refused("docker compose exec etcd etcdutl snapshot restore /tmp/backup.db")
-    reader.follow("Restore a single member")
+    reader.follow(RESTORE, "Restore with Compose on one machine", changes=RESTORE_CHANGES["single.yml"])
     assert reader.etcdctl("get hello", "etcd") == "hello\nworld\n"
 
 
@@ -110,8 +115,10 @@ def test_an_application_includes_the_cluster_as_the_manual_shows(checkout, tmp_p
 @pytest.mark.parametrize("name", ["single.yml", "cluster.yml"])
 def test_a_deployment_of_an_earlier_release_is_backed_up_and_restored(checkout, name):
     """The cluster has a password, a promoted learner and a replaced member."""
-    file, reader, is_cluster = copy(name, checkout), Reader(checkout, PAGE), name == "cluster.yml"
-    subject = "the cluster" if is_cluster else "a single member"
+    file, reader, is_cluster = copy(name, checkout), Reader(checkout), name == "cluster.yml"
+
+    def restore():
+        reader.follow(RESTORE, "Restore with Compose on one machine", changes=RESTORE_CHANGES[name])
 
     def assert_state(value, voters=4):
         assert reader.etcdctl("get hello", "etcd") == f"hello\n{value}\n"
@@ -127,21 +134,22 @@ def test_a_deployment_of_an_earlier_release_is_backed_up_and_restored(checkout, 
     if is_cluster:
         checkout.do("docker compose run --rm etcd-admin add-learner etcd3 && docker compose run --rm etcd-admin promote etcd3")
         assert "; 4 members examined" in checkout.run("docker compose exec etcd etcdctl doctor --observe 1s").stdout
-    reader.follow(f"Back up {subject}")
+    reader.follow(BACKUPS, "Save a snapshot with Compose")
     reader.etcdctl("put hello later", "etcd")
     if is_cluster:
         checkout.do("docker compose rm --stop --force etcd1 && docker volume rm shop_etcd1")
-        reader.follow("Restore one member of the cluster")
+        with_snapshot = {"restore-member etcd1": "restore-member etcd1 backup.db", "the leader sends it all data": "…"}
+        reader.follow(RECOVERY, "Replace a member with Compose on one machine", changes=with_snapshot)
         assert reader.etcdctl("get hello", "etcd1") == "hello\nlater\n"
     checkout.refused("head -c -1000 backup.db > cut.db && docker compose run --rm etcd-admin restore cut.db")
     assert_state("later")
-    reader.follow(f"Restore {subject}")
+    restore()
     assert_state("world")
-    reader.follow("Undo a restore")
+    reader.follow(RESTORE, "Undo a restore on one machine")
     assert_state("later")
     checkout.do("docker compose down")
     checkout.do(re.search(r"# +restore: +(.*)", file.read_text())[1])
     assert_state("world")
     checkout.do("docker compose down --volumes")
-    reader.follow(f"Restore {subject}")
+    restore()
     assert_state("world", voters=3)

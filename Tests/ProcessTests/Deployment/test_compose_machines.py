@@ -1,4 +1,4 @@
-"""The commands of docs/start/compose-machines.md, on three Docker engines whose network namespaces share a bridge."""
+"""The guide's commands for Compose on several machines, on three Docker engines whose network namespaces share a bridge."""
 
 import concurrent.futures
 import contextlib
@@ -13,15 +13,25 @@ import dockerengine
 import manual
 from etcdtest import paths, releases
 from etcdtest.waiting import until
+from test_compose_page import BACKUPS, Reader
 from test_compose_project import only_long
 from user_checkout import Checkout
 
-PAGE = "compose-machines.md"
 NAMES = ["m1", "m2", "m3"]
-# The headings whose commands the tests below run.
-SECTIONS = [
-    "name-the-members", "start-the-members", "move-a-cluster-from-one-machine", "restore-a-snapshot", "replace-or-add-a-machine", "add-tls",
-    "back-up", "schedule-backups", "undo-a-restore", "restore-one-member", "a-majority-is-lost", "renew-certificates"]
+# The sections whose commands the tests below run.
+SECTIONS = {
+    "name-the-members": "compose-machines.md#name-the-members",
+    "start-the-members": "compose-machines.md#start-the-members",
+    "move-a-cluster-from-one-machine": "compose-machines.md#move-a-cluster-from-one-machine",
+    "replace-or-add-a-machine": "compose-machines.md#replace-or-add-a-machine",
+    "add-tls": "compose-machines.md#add-tls",
+    "renew-certificates": "compose-machines.md#renew-certificates",
+    "schedule-backups": "backups.md#schedule-backups-with-compose-on-several-machines",
+    "restore-a-snapshot": "restore.md#restore-with-compose-on-several-machines",
+    "undo-a-restore": "restore.md#undo-a-restore-on-several-machines",
+    "restore-one-member": "recovery.md#replace-a-member-with-compose-on-several-machines",
+    "a-majority-is-lost": "recovery.md#rebuild-with-compose-on-several-machines",
+}
 
 
 def further_engine(first):
@@ -74,7 +84,7 @@ def follow(machines, *sections, edit=str):
         return command.accepts(machine.do(f"{{ {command.text}\n}} 2> ../errors.txt || {{ cat ../errors.txt; false; }}"))
 
     for section in sections:
-        for written in manual.procedures()[f"{PAGE}#{section}"]:
+        for written in manual.procedures()[SECTIONS[section]]:
             command = dataclasses.replace(written, text=edit(written.text), shown=edit(written.shown))
             # The third engine also plays the machine that replaces m3.
             for machine in [machines["m3" if name == "m4" else name] for name in command.machines]:
@@ -82,6 +92,10 @@ def follow(machines, *sections, edit=str):
                     until(lambda command=command, machine=machine: is_done(command, machine), machine.logs, pause=1)
                 else:
                     assert is_done(command, machine), command.text
+
+
+def save_snapshot(machine):
+    Reader(machine).follow(BACKUPS, "Save a snapshot with Compose")
 
 
 def replace_m3(machines):
@@ -133,7 +147,7 @@ def test_a_new_cluster_starts_with_tls_and_a_password(machines, tmp_path):
         save_as_on_windows(machine.folder / ".env", "ETCD_ROOT_PASSWORD=k9(x>backup.db word")
     follow(machines, "add-tls", "start-the-members")
     assert read(machines["m3"], "hello") == "world"
-    follow(machines, "back-up")
+    save_snapshot(machines["m1"])
     machines["m1"].do("docker compose exec etcd etcdctl put hello later")
     earlier = cluster_id(machines["m1"])
     follow(machines, "restore-a-snapshot")
@@ -193,7 +207,8 @@ def test_a_cluster_with_a_password_and_a_replaced_machine_is_backed_up_and_resto
         follow(machines, "add-tls", edit=lambda text: text.replace("m3", "m3,m4"))
     follow(machines, "start-the-members")
     replace_m3(machines)
-    follow(machines, "back-up", "schedule-backups")
+    save_snapshot(first)
+    follow(machines, "schedule-backups")
     put("later")
 
     (first.folder / "backup.db").rename(tmp_path / "intact.db")

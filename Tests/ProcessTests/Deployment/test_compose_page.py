@@ -1,4 +1,4 @@
-"""The commands of docs/start/compose.md and docs/recover/compose-recovery.md. The test causes each failure before it follows the recovery."""
+"""The manual's commands for the repository's Compose cluster. The test causes each failure before it follows the recovery."""
 
 import contextlib
 import re
@@ -9,21 +9,19 @@ from etcdtest.waiting import until
 from test_docker_stories import follow
 from user_checkout import Checkout
 
+COMPOSE, BACKUPS, RESTORE, RECOVERY = (f"docs/guide/{name}.md" for name in ("compose", "backups", "restore", "recovery"))
+
 
 class Reader:
-    def __init__(self, checkout, page="docs/start/compose.md"):
-        self.page = page
+    def __init__(self, checkout):
         self.checkout = checkout
 
     def standard_output(self, command):
         return self.checkout.do(f"{{ {command}\n}} 2> errors.txt || {{ cat errors.txt; false; }}")
 
-    def follow(self, *headings):
+    def follow(self, page, *headings, changes=None):
         for heading in headings:
-            follow(self.standard_output, self.page, heading)
-
-    def recover(self, heading):
-        follow(self.standard_output, "docs/recover/compose-recovery.md", heading)
+            follow(self.standard_output, page, heading, changes)
 
     def etcdctl(self, words, service="etcd0"):
         return until(lambda: [self.standard_output(f"docker compose exec {service} etcdctl {words}")], self.checkout.logs, pause=0.5)[0]
@@ -46,14 +44,17 @@ def reader(engine, tmp_path):
 
 @pytest.mark.bounded(1200)
 def test_the_common_tasks_and_a_lost_password(reader):
-    reader.follow("Start and stop", "Get etcdctl on the host")
+    reader.follow(COMPOSE, "Start and stop", "Get etcdctl on the host")
     reader.checkout.do("docker compose --profile backup up --detach --wait backup")
-    reader.follow("Set a password")
+    reader.follow(COMPOSE, "Set a password")
     reader.await_health("backup", "unhealthy")
-    reader.follow("Log in from an application", "Back up", "Restore", "The fourth member")
+    reader.follow(COMPOSE, "Log in from an application")
+    reader.follow(BACKUPS, "Save a snapshot with Compose", "Schedule backups with Compose on one machine")
+    reader.follow(RESTORE, "Restore with Compose on one machine")
+    reader.follow(COMPOSE, "The fourth member")
     assert reader.etcdctl("member list").count("started") == 3
     reader.etcdctl("user passwd root --interactive=false <<< forgotten")
-    reader.recover("The password is lost")
+    reader.follow("docs/reference/compose-details.md", "The password is lost")
     assert reader.etcdctl("get hello") == "hello\nworld\n"
     # Without a quorum no login works, so doctor knows the members only by their IDs.
     reader.checkout.do("docker compose stop etcd1 etcd2")
@@ -78,17 +79,17 @@ def test_a_full_quota_a_lost_volume_and_a_lost_majority(reader):
     first_command = next(line for line in report.splitlines() if line.strip().startswith("docker compose"))
     checkout.do(f"{first_command} && etcdutl snapshot status before-compaction.db")
     checkout.do(next(line for line in report.splitlines() if "etcdctl defrag" in line))
-    reader.recover("The quota is full")
+    reader.follow(RECOVERY, "Raise the quota with Compose")
 
     reader.lose_volume("etcd1")
     checkout.do("docker compose up --detach")
     advice = "docker compose -p etcd run --rm etcd-admin restore-member etcd1"
     until(lambda: advice in checkout.do("docker compose logs etcd1"), checkout.logs, pause=1)
-    reader.recover("A volume is lost")
+    reader.follow(RECOVERY, "Replace a member with Compose on one machine")
     assert reader.etcdctl("get hello", "etcd1") == "hello\nworld\n"
 
     reader.etcdctl("put last write")
     reader.lose_volume("etcd1")
     reader.lose_volume("etcd2")
-    reader.recover("A majority is lost")
+    reader.follow(RECOVERY, "Rebuild with Compose on one machine")
     assert reader.etcdctl("get last", "etcd2") == "last\nwrite\n"

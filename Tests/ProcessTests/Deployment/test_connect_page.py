@@ -1,4 +1,4 @@
-"""The programs of docs/applications/connect.md. `test_compose_examples` runs its Compose file."""
+"""The programs of docs/guide/connect.md. `test_compose_examples` runs its Compose file."""
 
 import os
 import pathlib
@@ -15,7 +15,7 @@ PRINTED = "changed to hello\nholding the lock\n"
 
 
 def example(language, port=2379):
-    page = (paths.ROOT / "docs/applications/connect.md").read_text()
+    page = (paths.ROOT / "docs/guide/connect.md").read_text()
     return re.search(rf"```{language}\n(.*?)```", page, re.S).group(1).replace("2379", str(port))
 
 

@@ -12,6 +12,14 @@ from etcdtest import paths
 from etcdtest.topology import WAYS
 from etcdtest.waiting import until
 
+RESTORE_ALL = """
+    $ docker compose run --rm etcd-admin restore backup.db
+    Restored etcd0, etcd1, etcd2, etcd3 (as a learner) from backup.db
+    The earlier data is kept as 2026-12-26T09-14-20: …
+    $ docker compose exec etcd0 etcdctl get hello --print-value-only
+    world
+"""
+
 
 @pytest.fixture
 def shell(engine, tmp_path):
@@ -36,18 +44,37 @@ def logs(engine):
     return "\n".join(f"{name}:\n{engine.run('docker', 'logs', '--tail=6', name).stderr}" for name in names)
 
 
-def stories(page="README.md", heading="Three examples"):
+def section(page, heading):
+    """The text between a heading and the next one."""
+    found = re.search(rf"^#+ {heading}\n(.*?)(?=^#|\Z)", (paths.ROOT / page).read_text(), re.M | re.S)
+    assert found, f"{page} has no heading {heading}"
+    return found[1]
+
+
+def commands_in(text):
     """The commands, each with a pattern of its output. Ids and times may be others, and an ellipsis stands for any text."""
-    section = (paths.ROOT / page).read_text().split(f"\n## {heading}\n")[1].split("\n## ")[0]
-    for command, shown in re.findall(r"^    \$ ((?:.*\\\n)*.+)\n((?:    [^$].*\n)*)", section, re.M):
+    for command, shown in re.findall(r"^    \$ ((?:.*\\\n)*.+)\n((?:    [^$].*\n)*)", text, re.M):
         pattern = re.escape(re.sub(r"^    ", "", shown, flags=re.M)).replace("…", ".*")
         pattern = re.sub(r"\d{4}\\-\d\d\\-\d\dT\d\d\\-\d\d\\-\d\d", r"\\S+", re.sub(r"\b[0-9a-f]{16}\b", " *[0-9a-f]+", pattern))
         yield command, pattern
 
 
-def follow(shell, page, heading):
-    """A command in a container is repeated until the program there is ready for it."""
-    commands = list(stories(page, heading))
+def stories():
+    """The README's commands. Before the last one deletes the cluster, the whole cluster is restored too."""
+    *examples, down = commands_in(section("README.md", "Three examples"))
+    return [*examples, *commands_in(RESTORE_ALL), down]
+
+
+def follow(shell, page, heading, changes=None):
+    """A command in a container is repeated until the program there is ready for it.
+
+    `changes` has replacements that adapt the commands and their output, as a reader with another Compose file would.
+    """
+    text = section(page, heading)
+    for written, adapted in (changes or {}).items():
+        assert written in text, f"{page} has no {written} under {heading}"
+        text = text.replace(written, adapted)
+    commands = list(commands_in(text))
     assert commands, f"{page} has no commands under {heading}"
     for command, pattern in commands:
         printed, = until(lambda command=command: [shell(command)], command, pause=0.5) if " exec " in command else [shell(command)]
@@ -56,8 +83,8 @@ def follow(shell, page, heading):
 
 def test_the_manuals_single_containers(engine, shell):
     try:
-        follow(shell, "docs/start/images.md", "A single container")
-        follow(shell, "docs/start/images.md", "A root password")
+        follow(shell, "docs/reference/images.md", "A single container")
+        follow(shell, "docs/reference/images.md", "A root password")
     finally:
         engine.run("docker", "rm", "--force", "s1", "s2")
         engine.run("docker", "volume", "rm", "s1", "s2")
@@ -67,7 +94,7 @@ def test_the_manuals_single_containers(engine, shell):
 @pytest.mark.parametrize("way", WAYS if os.environ.get("ALL_WAYS") else ["static"])
 def test_the_readmes_stories(engine, shell, way):
     compose = "docker compose" if way == "static" else f"docker compose -f compose/{way}.yml"
-    commands = list(stories())
+    commands = stories()
     for word in ("up", "add-learner", "promote", "save", "restore-member", "restore", "down"):
         assert any(word in command.split() for command, _ in commands), f"the README has no {word}"
     for command, pattern in commands:
@@ -75,7 +102,7 @@ def test_the_readmes_stories(engine, shell, way):
         if "down" in command.split():
             until(lambda: all_four_agree(engine, shell, compose), "all four members agree", pause=1)
             if way == "static":
-                follow(shell, "docs/start/compose-services.md", "confd and metad")
+                follow(shell, "docs/reference/compose-details.md", "confd and metad")
                 shell("docker compose rm --stop --force confd metad && docker volume rm etcd_confd")
         printed = shell(command.replace("docker compose", compose))
         assert re.fullmatch(pattern, printed), f"{command}\n{printed}"
@@ -124,7 +151,7 @@ def test_a_site_is_lost_and_comes_back(engine, shell, tmp_path):
             engine.docker("volume", "rm", f"etcd-sites_{lost_volume}")
         shell(f"{compose} up --detach")
 
-    commands = list(stories("docs/start/compose-sites.md", "Fail over and back"))
+    commands = list(commands_in(section("docs/reference/sites.md", "Fail over and back")))
     for word in ("up", "status", "kill", "takeover", "start", "rejoin", "move"):
         assert any(word in command.split() for command, _ in commands), f"the manual has no {word}"
     for command, pattern in commands:

@@ -10,11 +10,14 @@ import test_compose_machines
 from etcdtest import paths, planted
 
 SETTINGS = "cluster.md#settings-of-a-member"
-CLUSTER = [SETTINGS, "cluster.md#start-a-new-cluster"]
+CLUSTER = [SETTINGS, "cluster.md#bootstrap-with-a-static-list"]
 ALL_HAVE_THE_KEY = "m1,m2,m3$ ETCDCTL_ENDPOINTS=127.0.0.1:2379 etcdctl get hello\nhello\nworld"
 CHANGE = "ops$ etcdctl put hello later"
 # Disks are compared by their last syncs. In an idle cluster, one slow sync would keep the preferred member from leading.
 KEEP_WRITING = "ops$ while true; do etcdctl put tick now; sleep 1; done >/dev/null 2>&1 &"
+PUBLISH_RECORDS = "ops$ dnsmasq --no-daemon --user=root --no-resolv --local=/example.com/ {} 2>dns.log &".format(" ".join(
+    f"--host-record={name}.example.com,{manual.ADDRESSES[name]} --srv-host=_etcd-server._tcp.example.com,{name}.example.com,2380"
+    for name in ("m1", "m2", "m3")))
 
 
 def crash(machines):
@@ -29,29 +32,30 @@ SCENARIOS = {
     "first steps": [f"first-steps.md#{part}" for part in ("start-a-member", "put-and-get", "watch", "lease", "transaction", "lock")],
     "daily work": [
         *CLUSTER, "clients.md#json-over-http", "clients.md#the-v2-api", "monitoring.md#health", "monitoring.md#metrics",
-        "monitoring.md#find-a-heavy-client", "proxy.md#start-it", "configuration.md#change-a-setting", "cluster.md#compact-and-defragment",
+        "monitoring.md#find-a-heavy-client", "proxy.md#start-it", "configuration.md#change-a-setting", "sizing.md#compact-and-defragment",
         "cluster.md#add-a-member", voters(4), "cluster.md#remove-a-member", voters(3), "cluster.md#move-the-leadership", ALL_HAVE_THE_KEY,
     ],
     "backups": [
         *CLUSTER, "backups.md#save-a-snapshot", "ops$ mv backup.db first.db", "backups.md#scheduled-backups", CHANGE,
-        "backups.md#restore-the-cluster", ALL_HAVE_THE_KEY,
+        "restore.md#restore-with-systemd", ALL_HAVE_THE_KEY,
         # One member gets another snapshot than the others.
         CHANGE, "ops$ ETCDCTL_ENDPOINTS=10.0.0.1:2379 etcdctl snapshot save other.db", crash("m1,m2,m3"),
         "m1,m2$ SNAPSHOT=first.db\nm3$ SNAPSHOT=other.db",
         "m1,m2,m3$ rm -r /var/lib/etcd/* && etcdutl snapshot restore $SNAPSHOT --data-dir $ETCD_DATA_DIR --name $ETCD_NAME "
         "--initial-cluster $ETCD_INITIAL_CLUSTER --initial-advertise-peer-urls $ETCD_INITIAL_ADVERTISE_PEER_URLS && chown -R etcd: /var/lib/etcd",
-        "m1,m2,m3$ systemctl start --no-block etcd", "recovery.md#members-were-restored-differently",
-        "ops$ mv first.db backup.db", "backups.md#restore-the-cluster", ALL_HAVE_THE_KEY,
+        "m1,m2,m3$ systemctl start --no-block etcd", "recovery-details.md#members-were-restored-differently",
+        "ops$ mv first.db backup.db", "restore.md#restore-with-systemd", ALL_HAVE_THE_KEY,
     ],
-    "continuous backups": [*CLUSTER, "continuous-backups.md#record-and-fetch"],
+    "continuous backups": [*CLUSTER, "backups.md#record-every-change"],
     "one member fails": [
         *CLUSTER, "recovery.md#a-disk-stalls-or-is-slow", "recovery.md#members-hold-different-data",
         "m1,m2,m3$ echo ETCD_QUOTA_BACKEND_BYTES=200000 >> /etc/default/etcd && systemctl reload etcd",
         "ops$ printf %60000s | etcdctl put full; etcdctl alarm list\n…NOSPACE…", "recovery.md#no-space",
         "ops$ etcdctl put full no\nops$ etcdctl endpoint health",
-        crash("m2"), "doctor.md#run-it", "report-a-bug.md#collect-a-bundle", "recovery.md#a-member-is-down", "timeline.md#what-happened",
+        crash("m2"), "diagnosis.md#find-problems-with-doctor", "diagnosis.md#collect-a-bundle-for-a-bug-report",
+        "recovery.md#a-member-is-down", "diagnosis.md#see-what-has-happened",
         crash("m2"), "m2$ truncate --size 10000 /var/lib/etcd/m2/member/snap/lmdb", "recovery.md#the-database-file-is-damaged", ALL_HAVE_THE_KEY,
-        crash("m2"), "m2$ rm -r /var/lib/etcd/m2/member/wal", "recovery.md#replace-a-member", voters(3), ALL_HAVE_THE_KEY,
+        crash("m2"), "m2$ rm -r /var/lib/etcd/m2/member/wal", "recovery.md#replace-a-member-with-systemd", voters(3), ALL_HAVE_THE_KEY,
     ],
     "two sites": [
         *CLUSTER, "sites.md#name-the-sites", "sites.md#add-the-standby", "sites.md#switchover", crash("m1,m2,m3"), "sites.md#forced-failover",
@@ -67,18 +71,25 @@ SCENARIOS = {
     ],
     "the majority is lost": [
         *CLUSTER, ALL_HAVE_THE_KEY, crash("m2,m3"), "recovery.md#no-leader", "recovery.md#force-a-new-cluster", voters(1, "m1"),
-        "m1$ etcdctl put forced yes", "recovery.md#salvage-a-single-member", "m1$ etcdutl snapshot status salvaged.db",
+        "m1$ etcdctl put forced yes", "recovery-details.md#salvage-a-single-member", "m1$ etcdutl snapshot status salvaged.db",
     ],
     "security": [
         *CLUSTER, "security.md#make-certificates", "security.md#tls-for-clients", "security.md#tls-between-members",
         "ops$ etcdctl member list | grep -c 'https://.*:2380, https://'\n3", "security.md#renew-certificates", "security.md#users-and-roles",
-        "ops$ ! ETCDCTL_USER=alice:$(cat alice.password) etcdctl get hello\n…permission denied…", "security.md#rights-for-non-root-users",
-        "security.md#audit-log", "recovery.md#the-root-password-is-lost", "ops$ ETCDCTL_USER=root:NEW-PASSWORD etcdctl user list\nalice\nroot",
+        "ops$ ! ETCDCTL_USER=alice:$(cat alice.password) etcdctl get hello\n…permission denied…",
+        "security-details.md#rights-for-non-root-users",
+        "security.md#audit-log", "security.md#the-root-password-is-lost", "ops$ ETCDCTL_USER=root:NEW-PASSWORD etcdctl user list\nalice\nroot",
     ],
-    "usage": [*CLUSTER, "usage.md#which-prefix-takes-the-space", "usage.md#search-keys-and-values", "usage.md#who-is-busiest", "usage.md#api"],
-    "discovery": [SETTINGS, "discovery.md#with-a-token", voters(3)],
+    "usage": [
+        *CLUSTER, "diagnosis.md#find-out-what-uses-the-space", "usage.md#search-keys-and-values", "diagnosis.md#find-the-busiest-clients",
+        "usage.md#api",
+    ],
+    "discovery": [SETTINGS, "cluster.md#bootstrap-with-a-discovery-token", voters(3)],
+    "dns": [
+        SETTINGS, PUBLISH_RECORDS, "m1,m2,m3$ echo nameserver 10.0.0.9 > /etc/resolv.conf", "cluster.md#bootstrap-with-dns", voters(3),
+    ],
     "undo and export": [
-        *CLUSTER, "undo.md#undo-a-deletion", "undo.md#undo-from-a-snapshot-or-backup", "export.md#export-a-prefix", "export.md#import-it",
+        *CLUSTER, "recovery.md#undo-a-deletion", "recovery.md#undo-from-a-snapshot", "export.md#export-a-prefix", "export.md#import-it",
     ],
     "configuration files": [*CLUSTER, "confd.md#a-first-file"],
     "metadata": [*CLUSTER, "metad.md#start-it", "metad.md#wait-for-a-change", "metad.md#access-rules"],
@@ -88,13 +99,13 @@ SCENARIOS = {
         "ops$ ! ETCDCTL_COMMAND_TIMEOUT=3s etcdctl del hello", "m1,m2,m3$ grep 'applying entry' /var/log/journal >> reports || true",
         "ops$ INDEX=$(grep -m1 -o '[0-9]*' reports)", "report-a-bug.md#all-members-crash-on-the-same-entry",
         "ops$ etcdutl log crashed-m1 --from $INDEX --limit 1\n…delete_range key=hello", "ops$ ln -s crashed-m1 backup.db",
-        "backups.md#restore-the-cluster", ALL_HAVE_THE_KEY,
+        "restore.md#restore-with-systemd", ALL_HAVE_THE_KEY,
     ],
     "quotas": [*CLUSTER, "quotas.md#set-a-quota"],
     "from etcd and back": [
         "m1,m2,m3$ ln -sf /srv/go/etcd /usr/local/bin/etcd", *CLUSTER, "upgrades.md#from-etcd", ALL_HAVE_THE_KEY,
         "upgrades.md#roll-back-a-trial", ALL_HAVE_THE_KEY, "upgrades.md#from-etcd", "upgrades.md#finish-the-migration",
-        "upgrades.md#to-a-newer-release", "upgrades.md#scripts-that-read-etcdctls-output",
+        "upgrades.md#to-a-newer-release", "upgrades-details.md#scripts-that-read-etcdctls-output",
         "ops$ etcdctl put since takeover", "upgrades.md#back-to-etcd", "m1,m2,m3$ etcd --version | grep '^Go Version'", ALL_HAVE_THE_KEY,
         "ops$ etcdctl get since\nsince\ntakeover",
     ],
@@ -112,8 +123,14 @@ def test_the_procedures_work(scenario):
 
 
 def test_every_procedure_is_in_a_scenario():
-    with_docker = {f"{test_compose_machines.PAGE}#{section}" for section in test_compose_machines.SECTIONS}
+    with_docker = set(test_compose_machines.SECTIONS.values())
     assert set(manual.procedures()) == with_docker | {step for steps in SCENARIOS.values() for step in steps if "$ " not in step}
+
+
+def test_the_index_links_to_every_page():
+    index = manual.PAGES["README.md"]
+    linked = {index.parent / path for path in re.findall(r"\]\(([^)#]+)", index.read_text())}
+    assert not set(manual.PAGES.values()) - linked - {index}
 
 
 def test_no_two_pages_have_the_same_file_name():

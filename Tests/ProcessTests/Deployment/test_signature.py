@@ -33,10 +33,10 @@ def test_the_manual_accepts_the_signed_release_and_no_other(home, tmp_path):
 
     for key in reversed(KEYS):
         assert succeeds("releasing.md", "The signature", key)
-        assert succeeds("install.md", "Check the signature") == (key == KEYS[0])
+        assert succeeds("install-details.md", "Check the signature") == (key == KEYS[0])
     assert succeeds("install.md", "Check the files")
     shutil.copy(release / "THIRD-PARTY-NOTICES", release / "SHA256SUMS")
-    assert not succeeds("install.md", "Check the signature")
+    assert not succeeds("install-details.md", "Check the signature")
 
 
 @pytest.mark.parametrize(("name", "count"), [("nobody@example.invalid", 0), ("example.invalid", 2)])

@@ -1,4 +1,4 @@
-"""The programs fit their bounds, threads and address space to what they are given (docs/operate/resources.md)."""
+"""The programs fit their bounds, threads and address space to what they are given (docs/reference/resources.md)."""
 
 import base64
 import contextlib

@@ -8,10 +8,9 @@ import references
 from etcdtest import names
 
 
-@pytest.mark.parametrize("path, page", [
-    (references.FLAGS, references.flags_page), (references.METRICS, references.metrics_page), (references.ALERTS, references.alerts_page),
-], ids=["flags", "metrics", "alerts"])
-def test_a_reference_is_up_to_date(path, page):
+@pytest.mark.parametrize("name", references.PAGES)
+def test_a_reference_is_up_to_date(name):
+    path, page = references.REFERENCE / f"{name}.md", references.PAGES[name]
     changes = "\n".join(difflib.unified_diff(path.read_text().splitlines(), page().splitlines(), "committed", "now", n=0, lineterm=""))
     if changes:
         pytest.fail(f"{changes}\ndocs/reference/{path.name} is stale: run `make references`", pytrace=False)

@@ -19,7 +19,7 @@
 {{- end }}
 {{- end }}
 {{- if not $url }}
-{{- fail (printf "the StatefulSet %s is not of this chart, and cannot be upgraded in place: see docs/start/bitnami-chart.md" $name) }}
+{{- fail (printf "the StatefulSet %s is not of this chart, and cannot be upgraded in place: see docs/reference/bitnami-chart.md" $name) }}
 {{- else if ne $url (include "etcd-swift.firstPeerURL" $) }}
 {{- fail (printf "the members know each other by addresses such as %s: to change auth.peer.secureTransport or clusterDomain, restore a backup" $url) }}
 {{- else if and (not $shrinksByItself) (lt 0 $wanted) (lt $wanted $running) (ne (int $.Values.scaleDownFrom) $running) }}

@@ -76,7 +76,7 @@ package struct VerdictTexts {
     /// What a member that goes on has to report.
     package func complaints(_ evidence: Evidence) -> [String] {
         if let split = splitBrain(evidence) {
-            return ["split brain: \(split). Both sides accept writes. Run etcdctl doctor, and see docs/recover/histories.md, \"Split brain\""]
+            return ["split brain: \(split). Both sides accept writes. Run etcdctl doctor, and see docs/reference/histories.md, \"Split brain\""]
         }
         // A member that has applied its own removal agrees with the peers that reject it, and is about to exit.
         let isRemoved: Bool = own.removed?.contains(own.id) == true

@@ -27,7 +27,7 @@ package struct StatedMembership: Sendable, Equatable {
                 "\(flag) has \(urls.joined(separator: ",")) for member \(member.label), but the members use the stored "
                     + "\(member.peerURLs.joined(separator: ",")). Correct the flag, or run: etcdctl member update \(member.id.hex) "
                     + "--peer-urls=\(urls.joined(separator: ",")). That needs a quorum; without one, "
-                    + "see docs/recover/recovery.md, \"Addresses have changed\""
+                    + "see docs/reference/recovery-details.md, \"Addresses have changed\""
             )
         }
         return texts

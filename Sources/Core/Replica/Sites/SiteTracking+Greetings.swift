@@ -155,7 +155,7 @@ extension SiteTracking {
                     + "To undo the recovery, stop the recovered members, and run \(configuration.keepCommand). "
                     + "If you only stop the recovered members for good, and restart the fenced ones, they resume after 15 seconds, "
                     + "or when their machine has been up for 10 minutes if that is later. "
-                    + "See docs/recover/histories.md, \"A member is fenced\""
+                    + "See docs/reference/histories.md, \"A member is fenced\""
             )
         }
         guard isShutOut else {
@@ -164,7 +164,7 @@ extension SiteTracking {
                 "this member is fenced and serves nothing: \(memory.fencedBecause). Its data is kept. To keep the other members' data, replace "
                     + "this member: etcdctl member remove, etcdctl member add, then start it with an empty --data-dir and --wal-dir, and "
                     + "--initial-cluster-state=existing. To keep this member's data, \(keeping)stop all others, and start it with "
-                    + "--force-new-cluster. See docs/recover/histories.md, \"A member is fenced\""
+                    + "--force-new-cluster. See docs/reference/histories.md, \"A member is fenced\""
             )
         }
         let cause: String =

@@ -41,7 +41,8 @@ extension Replica {
 
     private func checkKeeping(against rivals: [Sitepb.Rival], _ evidence: Evidence) throws(CallError) {
         guard !sites.isFencedByTakeover, !rivals.contains(where: \.hasTakenOver) else {
-            throw .site("another site has taken over from this member's site; see docs/operate/sites.md, \"The old site is fenced\"", mayPass: false)
+            throw .site(
+                "another site has taken over from this member's site; see docs/reference/sites.md, \"The old site is fenced\"", mayPass: false)
         }
         if sites.isFencedForGood {
             guard state.applied >= raft.committed else { throw .site("this member is still applying its log; try again", mayPass: true) }

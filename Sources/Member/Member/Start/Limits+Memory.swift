@@ -2,7 +2,7 @@ import EtcdPlatform
 import Peer
 import Replica
 
-// The parts of the memory are listed in docs/operate/resources.md.
+// The parts of the memory are listed in docs/reference/resources.md.
 
 extension ReplicaConfiguration {
     /// Lowers the bounds to their parts of `memory`. None of them changes what an entry does, so that members with different limits stay equal.

@@ -1,7 +1,7 @@
 import EtcdPlatform
 
 extension HTTPLimits {
-    /// Lowers the bounds to their parts of `memory` (docs/operate/resources.md). To be called when the size of messages is set: several always fit.
+    /// Lowers the bounds to their parts of `memory` (docs/reference/resources.md). To be called when the size of messages is set: several always fit.
     package mutating func fit(to memory: MemoryLimit) {
         guard !memory.isAmple else { return }
         scarceMemory = memory

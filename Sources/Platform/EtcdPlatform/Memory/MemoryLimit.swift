@@ -1,7 +1,7 @@
 import CEtcdSystem
 import Glibc
 
-/// How much memory the process may use. Each layer fits its bounds to it (docs/operate/resources.md).
+/// How much memory the process may use. Each layer fits its bounds to it (docs/reference/resources.md).
 package struct MemoryLimit: Sendable {
     package let bytes: Int
     /// For the log: the file or the setting that has this number.

@@ -52,7 +52,7 @@ struct SiteRejoin {
         }
         for id in client.found.values.filter(\.state.fenced).map(\.state.id).ordered() {
             failures.append(
-                "\(client.labels([id])) has another history, and cannot rejoin. Replace it: see docs/recover/recovery.md, \"A member is fenced\"")
+                "\(client.labels([id])) has another history, and cannot rejoin. Replace it: see docs/reference/histories.md, \"A member is fenced\"")
         }
         guard failures.isEmpty else { throw SiteClient.failure(failures.joined(separator: "; ")) }
         let rest: [UInt64] = all.map(\.state.id).filter { !rejoined.contains($0) }
@@ -100,7 +100,7 @@ struct SiteRejoin {
                         ? "no member that answers knows of a takeover, so none has to rejoin. If there was one, check the link between the sites"
                         : "no news of the takeover has reached \(client.labels(unaware)). Check the peer ports "
                             + "between the sites. A site that was bootstrapped again never gets it: see "
-                            + "docs/operate/sites.md, \"The old site is fenced\". Nothing was changed"
+                            + "docs/reference/sites.md, \"The old site is fenced\". Nothing was changed"
                 )
             }
             client.pause(.milliseconds(200))

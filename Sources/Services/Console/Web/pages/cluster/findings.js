@@ -17,7 +17,7 @@ const makeRoom = ({ cluster }) => cluster.has_quorum && link("Make room", "load"
 const seeWatches = link("See who watches", "load", { tab: "watches" });
 
 /**
- * The title of each finding of docs/recover/doctor.md, and its cure in the console.
+ * The title of each finding of docs/reference/findings.md, and its cure in the console.
  * @type {Record<string, [string, ((context: any, found: Finding) => Child)?]>}
  */
 const FINDINGS = {

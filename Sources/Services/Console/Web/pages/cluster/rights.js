@@ -1,4 +1,5 @@
-// The user's rights on the whole cluster. A non-root right is a permission to read exactly one key (docs/operate/security.md, "Rights for non-root users").
+// The user's rights on the whole cluster. A non-root right is a permission to read exactly one key
+// (docs/reference/security-details.md, "Rights for non-root users").
 
 import { toBase64, toBytes } from "../../lib/bytes.js";
 import { authStatus, ownRoles } from "../../lib/rights.js";

@@ -90,7 +90,7 @@ export function sitesCard(cluster) {
   return cluster.site_notes && card({ title: "Sites" }, h("div.card-body.stack", cluster.site_notes.map((line) => h("p", line))));
 }
 
-/** The steps of docs/recover/recovery.md, "No leader" and "Force a new cluster". @param {Cluster} cluster @returns {HTMLElement} */
+/** The steps of docs/guide/recovery.md, "No leader" and "Force a new cluster". @param {Cluster} cluster @returns {HTMLElement} */
 export function recoveryCard(cluster) {
   const missing = cluster.members.filter((member) => isVoter(member) && !answers(member));
   const { start, force } = RECOVERY[processManager(cluster)] ?? {};
@@ -108,7 +108,7 @@ export function recoveryCard(cluster) {
       force
         ? h("details", h("summary", "Commands for the survivor"), commands(force))
         : h("p", "Stop it and copy its data directory. Start it once with ", h("code", "ETCD_FORCE_NEW_CLUSTER=true"), ", then remove that setting."),
-      h("p.muted", "If no member survives, restore a backup. The manual has both procedures in docs/recover/recovery.md."))));
+      h("p.muted", "If no member survives, restore a backup. The manual has both procedures in docs/guide/recovery.md."))));
 }
 
 /** @param {string[]} list @returns {import("../../lib/dom.js").Child} */

@@ -1,4 +1,4 @@
-// Saves the keys under a prefix as the file that `etcdctl export` writes (docs/tools/export.md).
+// Saves the keys under a prefix as the file that `etcdctl export` writes (docs/reference/export.md).
 
 import { fromBase64, prefixRange, toBase64, toText } from "../../lib/bytes.js";
 import { dialog, toast } from "../../lib/dialog.js";

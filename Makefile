@@ -311,7 +311,7 @@ check-generated: ## check that the generated code is up to date
 	@.ci/debug-build.sh --product wire-generator
 	Sources/Executables/wire-generator/generate.sh --check
 
-# Writes the pages of flags, metrics, alerts and doctor's findings.
+# Writes the pages of flags, metrics, alerts, chart values, doctor's findings and exit statuses.
 references: ## generate the reference pages
 	@Sources/Scripts/setup.sh packages venv
 	@Sources/Scripts/release.sh etcd-suite

@@ -1,7 +1,7 @@
-"""Writes four pages of docs/reference.
+"""Writes six pages of docs/reference.
 
-Flags come from the help of the built programs, metrics from their /metrics, and alerts from the rules. Doctor's findings
-come from comments in the sources.
+Flags come from the help of the built programs, metrics from their /metrics, and alerts from the rules. The chart's values, doctor's findings and the
+exit statuses come from comments in the sources.
 """
 
 import functools
@@ -20,6 +20,7 @@ from etcdtest.prometheus import RULES
 DOCS = paths.ROOT / "docs"
 REFERENCE = DOCS / "reference"
 FLAGS, METRICS = REFERENCE / "flags.md", REFERENCE / "metrics.md"
+CHART_VALUES = paths.ROOT / "Configs/kubernetes/chart/values.yaml"
 FINDING_NAMES = paths.ROOT / "Sources/Tools/Doctor/Finding.swift"
 NOTICE = "<!-- Written by Tests/Support/references.py. Change the texts at their source, and run `make references`. -->"
 WIDTH = 160
@@ -336,6 +337,41 @@ def alerts_page() -> str:
     return "\n\n".join(blocks) + "\n"
 
 
+# Chart values
+
+def chart_rows() -> list[Row]:
+    """A comment describes all values up to the next comment. The comment at the top of the file is about the file."""
+    groups: list[tuple[list[str], list[str]]] = []
+    parents: list[str] = []
+    for line in CHART_VALUES.read_text().partition("\n\n")[2].splitlines():
+        if line.lstrip().startswith("#"):
+            if not groups or groups[-1][0]:
+                groups.append(([], []))
+            groups[-1][1].append(line.strip().removeprefix("#"))
+        elif line:
+            entry = re.fullmatch(r"((?:  )*)([\w./]+):(?: (.+))?", line)
+            assert entry, f"this line of {CHART_VALUES.name} has an unknown form: {line}"
+            parents[len(entry[1]) // 2:] = [entry[2]]
+            if default := entry[3]:
+                groups[-1][0].append(code(".".join(parents)) + ("" if default in ('""', "{}", "[]", "false") else f" ({code(default)})"))
+    return [(", ".join(values), with_links(" ".join(comment))) for values, comment in groups]
+
+
+def chart_values_page() -> str:
+    blocks = [
+        "# Values of the Helm chart", NOTICE,
+        paragraph(
+            f"These values configure the Helm chart, which {link('Kubernetes')} introduces. Defaults are shown in parentheses, unless they are "
+            "empty or false. Values are never evaluated as templates. If a password or an image tag looks like a number, quote it or pass it with "
+            "`--set-string`."),
+        table(("values", "meaning"), chart_rows()),
+        paragraph(
+            "The chart also inherits `global.imageRegistry`, `global.imagePullSecrets`, `global.defaultStorageClass` and `global.storageClass` "
+            "from a parent chart."),
+    ]
+    return "\n\n".join(blocks) + "\n"
+
+
 # Findings
 
 def finding_rows() -> list[Row]:
@@ -361,9 +397,58 @@ def findings_page() -> str:
     return "\n\n".join(blocks) + "\n"
 
 
+# Exit statuses
+
+def exit_rows() -> list[Row]:
+    """Each row is a paragraph of a doc comment, of the form `Exit status N (PROGRAMS): MEANING`."""
+    rows = []
+    for source in (paths.ROOT / "Sources").rglob("*.swift"):
+        for comment in re.findall(r"/// Exit status ((?:\d|any ).*(?:\n */// .+)*)", source.read_text()):
+            parts = re.fullmatch(r"(\d+|128 \+ N|any) \((.+?)\): (.+)", " ".join(comment.replace("///", "").split()))
+            assert parts, f"an exit status in {source.name} has an unknown form: {comment}"
+            rows.append((parts[1], parts[2], with_links(parts[3])))
+    # By number, and within a number the row for all programs first.
+    return sorted(rows, key=lambda row: (row[0] == "any", len(row[0]), row[0], row[1].startswith("`"), row[1]))
+
+
+def exit_statuses_page() -> str:
+    blocks = [
+        "# Exit statuses", NOTICE,
+        paragraph(
+            "This page lists the exit statuses of all programs, for use in scripts. For example, `etcdctl cluster status` exits with 1 if the "
+            "cluster has no quorum. When a program fails, it writes the reason to standard error."),
+        paragraph(
+            "Status 0 means that a command completed, that a service was stopped by SIGTERM, or that a member was removed from its cluster. As in "
+            "upstream etcd, `get` and `del` exit with 0 even if the key does not exist, and `txn` exits with 0 even if it prints `FAILURE`."),
+        "**A write that times out may still be applied.** If a write must not happen twice, read the key before you retry.",
+        table(("status", "program", "meaning"), exit_rows()),
+        "## Special cases", "Connections and passwords:",
+        bullets([
+            "If a member does not respond, `etcdctl` exits with 1, not 2.",
+            "If the password is wrong, `endpoint health` and `member can-stop` exit with 1, and `snapshot save` exits with 5."]),
+        "Individual `etcdctl` commands:",
+        bullets([
+            "`check` exits with 3 if keys already exist under its prefix.",
+            "`watch -i` exits with 3 when it reaches the end of its input. If one of its watches is denied permission, it continues while it has "
+            "other watches.",
+            "`etcdctl top` exits with 4 if a member does not collect request counts. For example, upstream members do not collect them.",
+            "The v2 command `cluster-health` exits with 5 if a member is unhealthy."]),
+        "Signals:",
+        bullets([
+            "`etcd-backup --once` and `etcd-confd --onetime` also exit with 128 + N when signal N interrupts them. `etcd-admin` does the same "
+            "after it has undone an interrupted restore.",
+            with_links(
+                "After a crash or SIGQUIT, a program dies of the signal, which shells and Docker show as 128 + N. Upstream etcd exits with 2. "
+                "See docs/reference/report-a-bug.md."),
+            "When a signal interrupts `elect` or `ui`, the exit status is 0. The same applies to `lock` if it was started without a command."]),
+    ]
+    return "\n\n".join(blocks) + "\n"
+
+
 # By file name. The page of flags reads the page of findings, so it is written later.
 PAGES = {
-    "findings": findings_page, "flags": flags_page, "metrics": metrics_page, "alerts": alerts_page,
+    "findings": findings_page, "flags": flags_page, "metrics": metrics_page, "alerts": alerts_page, "chart-values": chart_values_page,
+    "exit-statuses": exit_statuses_page,
 }
 
 

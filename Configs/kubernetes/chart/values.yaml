@@ -1,89 +1,95 @@
-# docs/reference/chart-values.md describes these values. Values shared with the bitnami chart mean the same. No value is evaluated as a template.
+# Values shared with the bitnami chart mean the same. No value is evaluated as a template.
+# `make references` writes docs/reference/chart-values.md from this file: a comment describes all values up to the next comment.
 
-# The number of members. Three survive one failure, five survive two.
+# The number of members, up to 9. Three survive one failure, five survive two. 0 stops the cluster and keeps its data.
 replicaCount: 3
-# RollingUpdate by default. With type: OnDelete, a member gets new settings when you delete its pod.
+# `RollingUpdate` by default. With `type: OnDelete`, a member gets new settings only when you delete its pod.
 updateStrategy: {}
 
-# The Role with which the pods run the cluster. Without it you bootstrap, shrink and update by hand.
 rbac:
+  # Creates the Role with which the pods run the cluster. Without it, you bootstrap, shrink and update manually.
+  # See docs/reference/kubernetes-details.md#the-role.
   create: true
-  # true: you supply the Roles and their bindings, and the pods keep running the cluster. This takes precedence over create.
+  # If true, you supply the Roles and their bindings, and the pods keep running the cluster. This takes precedence over `rbac.create`.
   useExisting: false
+# The members' service account. The default name is the StatefulSet's name.
 serviceAccount:
   create: true
-  # The default is the StatefulSet's name.
   name: ""
   annotations: {}
-# Without the Role: to lower replicaCount, first remove the surplus members, then set this to the previous count for that upgrade.
+# Without the Role: to lower `replicaCount`, first remove the surplus members, then set this to the previous count for that upgrade.
 scaleDownFrom: 0
 
+# The names, labels and annotations of the objects.
 nameOverride: ""
 fullnameOverride: ""
-clusterDomain: cluster.local
 commonLabels: {}
 commonAnnotations: {}
+# The DNS domain of the Kubernetes cluster.
+clusterDomain: cluster.local
 
+# The image for all pods. A digest (`sha256:…`) takes the place of the tag.
 image:
   registry: ""
   repository: etcd-swift
   tag: latest
-  # sha256:…, in place of the tag.
   digest: ""
   pullPolicy: IfNotPresent
   pullSecrets: []
 
 persistence:
-  # With false, a member's data is deleted with its pod, and a single-member cluster starts empty whenever its pod is replaced.
+  # If false, a member's data is deleted with its pod, and a single-member cluster starts empty whenever its pod is replaced.
   enabled: true
-  # Every write waits for the disk, so use the fastest class. "-" means no class, for manually created volumes.
+  # Each member's PersistentVolumeClaim, which Kubernetes does not allow you to change later. Every write waits for the disk, so use the fastest
+  # class. The class `-` means no class, for manually created volumes. For the size, see docs/guide/sizing.md#disk.
   storageClass: ""
-  # Allow three times quotaBackendBytes, plus space for the write-ahead log.
   size: 8Gi
   accessModes: [ReadWriteOnce]
   annotations: {}
   labels: {}
   selector: {}
 
-# The database's size at which writes are refused.
+# The database size at which writes are rejected.
 quotaBackendBytes: 2147483648
-# periodic or revision; and the history to keep, in hours, as a duration such as 30m, or in revisions. By default all of it is kept.
+# `periodic` or `revision`, and the history to keep: in hours, as a duration such as `30m`, or in revisions. By default, all history is kept.
 autoCompactionMode: ""
 autoCompactionRetention: ""
+# The members' `--log-level`.
 logLevel: info
-# Further settings of the members, as in a container's `env`; and a ConfigMap and a Secret that hold more of them.
+# Further settings of the members as `ETCD_` variables: from a list as in a container's `env`, from a ConfigMap, and from a Secret.
 extraEnvVars: []
 extraEnvVarsCM: ""
 extraEnvVarsSecret: ""
 
 auth:
   rbac:
-    # Enables authentication. Without a password or a Secret, the first pod generates a password.
+    # Requires clients to log in.
     create: true
-    # With false, the chart refuses create: false.
+    # Allows `auth.rbac.create` to be false.
     allowNoneAuthentication: true
+    # Root's password, or the Secret and key from which to read it. The default key is `etcd-root-password`. Without a password or a Secret, the
+    # first pod generates a password. See docs/guide/kubernetes.md#choose-the-root-password.
     rootPassword: ""
     existingSecret: ""
-    # By default etcd-root-password.
     existingSecretPasswordKey: ""
+  # The token type is `simple` or `jwt`. The other values apply only to `jwt`, whose tokens are signed with the private key from your Secret.
   token:
-    # simple, or jwt with the private key from a Secret.
     type: simple
     privateKey:
       existingSecret: ""
       filename: jwt-token.pem
     signMethod: RS256
     ttl: 10m
-  # The default file names match cert-manager's Secrets.
+  # TLS for clients. The file names are the keys in the Secret, and their defaults match cert-manager. See docs/guide/kubernetes.md#enable-tls.
   client:
     secureTransport: false
     existingSecret: ""
-    # Every client needs a certificate.
-    enableAuthentication: false
     certFilename: tls.crt
     certKeyFilename: tls.key
     caFilename: ca.crt
-  # With TLS, members always demand certificates of each other.
+    # Requires client certificates.
+    enableAuthentication: false
+  # TLS between members. Both sides always present a certificate.
   peer:
     secureTransport: false
     existingSecret: ""
@@ -91,114 +97,118 @@ auth:
     certKeyFilename: tls.key
     caFilename: ca.crt
 
+# The Service that clients connect to.
 service:
   type: ClusterIP
   ports:
     client: 2379
   annotations: {}
 
+# The PodDisruptionBudget. Set only one of the two limits. By default, one member may be unavailable. With three or more members, the chart rejects
+# a budget that does not preserve a majority.
 pdb:
   create: true
-  # Set only one of the two. By default, one member may be unavailable.
   minAvailable: ""
   maxUnavailable: ""
 
 metrics:
-  # Tells Prometheus about the pods. They serve /metrics at port 2381 in any case.
+  # Adds annotations that tell Prometheus about the pods. The pods serve `/metrics` on port 2381 in any case.
   enabled: false
   podAnnotations:
     prometheus.io/scrape: "true"
     prometheus.io/port: "2381"
+  # Creates PodMonitors for the members and the backup pod, by default in the release's namespace. Requires `metrics.enabled`.
   podMonitor:
     enabled: false
-    # The default is the release's namespace.
     namespace: ""
     interval: 30s
     scrapeTimeout: 10s
     additionalLabels: {}
     relabelings: []
+  # Creates a PrometheusRule. Requires `metrics.enabled`. `ruleFile` takes the text of a rule file; see docs/guide/kubernetes.md#metrics.
   prometheusRule:
     enabled: false
     namespace: ""
     additionalLabels: {}
-    # The text of a rule file: --set-file metrics.prometheusRule.ruleFile=Configs/prometheus-rules.yaml
     ruleFile: ""
     rules: []
 
-# etcd-backup, which verifies each backup by restoring it. It writes to S3 if s3.url is set, and otherwise to a volume.
 backup:
+  # Runs `etcd-backup` at this interval, and keeps this many backups. See docs/guide/backups.md#schedule-backups-on-kubernetes.
   enabled: false
   interval: 1h
   keepHourly: 24
   keepDaily: 7
   keepWeekly: 4
-  # Records every change between snapshots, and keeps the changes for keepChanges.
+  # Records every change between snapshots, and keeps the changes for this long. See docs/reference/continuous-backups.md.
   continuous: false
   keepChanges: 24h
+  # Compresses the backups, and encrypts them with these public keys (`age1…`).
   compress: false
-  # Public keys of age (age1...).
   encryptTo: []
+  # The volume that stores the backups.
   persistence:
     existingClaim: ""
     storageClass: ""
     size: 20Gi
+  # Stores the backups in `s3://bucket/prefix` instead of a volume. The Secret holds `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`.
   s3:
-    # s3://bucket/prefix
     url: ""
     endpoint: ""
     region: ""
-    # A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
     existingSecret: ""
-  # An existing ServiceAccount, for example with a cloud identity.
+  # Settings for the backup pod. The service account must exist, and can have a cloud identity, for example.
   serviceAccountName: ""
   extraEnvVars: []
   resources:
     requests: {cpu: 100m, memory: 256Mi}
 
-# The first three take the cluster's name from the ConfigMap NAME-cluster. Each recovery changes that name, so a value takes effect only once.
 recovery:
-  # If most volumes are lost: recover from the newest surviving member, or from the latest backup if none survived.
+  # If most volumes are lost, recovers from the newest surviving member, or from the latest backup if none survived. This value and the next two
+  # take the cluster's name from the ConfigMap `NAME-cluster`. Each recovery changes that name, so a value takes effect only once.
   lostCluster: ""
-  # Replace the cluster with the backup that startFromSnapshot selects. Its data is moved aside.
+  # Replaces the cluster with the backup that `startFromSnapshot` selects, and moves its data aside. See docs/guide/restore.md#restore-on-kubernetes.
   restore: ""
-  # Replace a lost cluster with an empty cluster.
+  # Replaces a lost cluster with an empty cluster.
   startEmpty: ""
-  # Restore the latest backup automatically when no pod has data.
+  # Restores the latest backup automatically when no pod has data.
   autoRestore: false
 
-# Which backup a restore takes.
 startFromSnapshot:
   # For a new release: `helm install` restores the first member's volume and starts no member. An upgrade with false then starts the cluster.
   enabled: false
-  # A snapshot file on a volume. If these two are empty, the restore reads from the backup location.
+  # A snapshot file on a volume. If these two are empty, a restore reads from the backup location.
   existingClaim: ""
   snapshotFilename: ""
   # Selects the newest backup up to this date, of the cluster with this ID.
   at: ""
   cluster: ""
-  # For encrypted backups: a Secret with the private key of age under the name "identity".
+  # For encrypted backups: a Secret with the private key under the name `identity`.
   identitySecret: ""
   # Added to the revision. Earlier revisions are marked as compacted, so that watchers read all keys again.
   bumpRevision: 0
 
+# CPU and memory for each member. There is no CPU limit, because a throttled member misses heartbeats and causes elections.
 resources:
   requests: {cpu: 500m, memory: 512Mi}
-  # There is no CPU limit, because a throttled member misses heartbeats and causes elections.
   limits: {memory: 4Gi}
 
-podLabels: {}
-podAnnotations: {}
-# soft prefers a separate node for each member, hard requires it, and "" disables the rule. `affinity` overrides this value.
+# The placement of the members. `soft` prefers a separate node for each member, `hard` requires it, and `""` disables the rule. `affinity`
+# overrides the preset.
 podAntiAffinityPreset: soft
 affinity: {}
-nodeSelector: {}
-tolerations: []
 topologySpreadConstraints: []
-priorityClassName: ""
 # The member of a deleted pod keeps running for up to this long while the majority needs it. Otherwise it exits within seconds.
 terminationGracePeriodSeconds: 600
 
-# These two apply to all pods of the chart.
+# These apply to all pods.
+podLabels: {}
+podAnnotations: {}
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+
+# These apply to all pods. Set `enabled: false` to let the platform choose the security context.
 podSecurityContext:
   enabled: true
   fsGroup: 65532

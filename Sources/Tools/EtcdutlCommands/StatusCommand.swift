@@ -4,6 +4,8 @@ import Offline
 import Storage
 
 /// `etcdutl snapshot status`: what is in a snapshot file and whether it can be restored, without restoring it.
+///
+/// Exit status 1 (`etcdutl snapshot status`): The snapshot file cannot be restored.
 enum StatusCommand {
     static let command = Command(
         "status", arguments: "<filename>", "Show what a snapshot file holds",

@@ -158,7 +158,7 @@ def test_every_alert_has_an_entry_that_says_what_to_do():
 # Examples for the rows of docs/reference/exit-statuses.md, by status and program. One member runs, and nothing listens at port 1.
 NOBODY = "ETCDCTL_ENDPOINTS=http://127.0.0.1:1 ETCDCTL_COMMAND_TIMEOUT=200ms ETCDCTL_DIAL_TIMEOUT=200ms"
 EXITS = {
-    "1 | all": ["etcdctl nonsense", "etcdutl --nonsense", "etcd-metad --nonsense", "etcd --data-dir first.etcd", f"{NOBODY} etcdctl get a"],
+    "1 | all programs": ["etcdctl nonsense", "etcdutl --nonsense", "etcd-metad --nonsense", "etcd --data-dir first.etcd", f"{NOBODY} etcdctl get a"],
     "1 | `etcdctl doctor`": ["etcdctl doctor --observe 1s --max-watchers 1"],
     "1 | `etcdctl cluster status`": [f"{NOBODY} etcdctl cluster status"],
     "1 | `etcdctl member can-stop`": ["etcdctl member can-stop default"],

@@ -1,6 +1,8 @@
 import Glibc
 
 /// The signals by which a user ends a program: Ctrl-C, `docker stop`, and a terminal that closes.
+///
+/// Exit status 128 + N (`etcdctl`): Signal N interrupted the command.
 package enum EndingSignals {
     /// Without those that the caller has this process ignore, as `nohup` does.
     package static var heeded: [Int32] {

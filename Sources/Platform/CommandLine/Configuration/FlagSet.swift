@@ -186,6 +186,7 @@ package struct FlagSet: Sendable {
 
     // Messages
 
+    /// Exit status 2 (`etcd`): A flag is unknown, or its value cannot be parsed.
     private func usage(_ message: String) -> UsageError {
         UsageError(message + (message.hasSuffix("?") ? "" : ".") + " See '\(program) --help'.", status: 2)
     }

@@ -3,6 +3,7 @@ import Doctor
 import EtcdBase
 import EtcdWire
 
+/// Exit status 1 (`etcdctl cluster status`): The cluster has no quorum.
 enum ClusterStatus {
     static var command: Command {
         Command(

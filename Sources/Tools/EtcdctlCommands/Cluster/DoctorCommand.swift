@@ -6,6 +6,10 @@ import EtcdPlatform
 import EtcdWire
 
 /// `etcdctl doctor`: its flags, its exit status and its report.
+///
+/// Exit status 1 (`etcdctl doctor`): The command found at least one problem. With `--bundle`, the archive's file cannot be written.
+///
+/// Exit status 2 (`etcdctl doctor`): The cluster could not be examined.
 enum DoctorCommand {
     static var command: Command {
         Command(

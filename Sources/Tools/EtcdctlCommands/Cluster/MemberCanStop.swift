@@ -2,6 +2,8 @@ import CommandLine
 import Doctor
 import EtcdWire
 
+/// Exit status 1 (`etcdctl member can-stop`): The cluster would lose its quorum if the member stopped, or the command cannot determine whether
+/// stopping it is safe.
 enum MemberCanStop {
     static var command: Command {
         Command(

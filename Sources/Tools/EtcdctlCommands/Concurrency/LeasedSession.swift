@@ -7,6 +7,8 @@ import EtcdPlatform
 import EtcdWire
 
 /// The lease under which a command holds a lock or leads, and the signals that end the command.
+///
+/// Exit status 1 (`etcdctl lock`, `elect`, `lease keep-alive`): The lock, the leadership or the lease was lost.
 final class LeasedSession {
     let client: EtcdClient
     private(set) var lease: Int64 = 0

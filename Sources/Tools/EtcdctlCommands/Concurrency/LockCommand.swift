@@ -6,6 +6,8 @@ import EtcdPlatform
 import EtcdWire
 import Glibc
 
+/// Exit status any (`etcdctl lock NAME COMMAND`, `etcd-confd -- COMMAND`): The program returns the exit status of `COMMAND`. If a signal killed that
+/// command, `lock` exits with 255.
 enum LockCommand {
     static var command: Command {
         Command(

@@ -4,6 +4,7 @@ import EtcdClientCore
 import EtcdPlatform
 import EtcdWire
 
+/// Exit status 2 (`etcdctl lease keep-alive --once`): The lease was not renewed.
 enum LeaseKeepAliveCommand {
     static var command: Command {
         Command(

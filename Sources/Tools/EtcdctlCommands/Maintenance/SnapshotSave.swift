@@ -5,6 +5,8 @@ import EtcdPlatform
 import Glibc
 
 /// Downloads a snapshot. Decides how long to wait for the member, and leaves the bytes to `SnapshotSink`.
+///
+/// Exit status 5 (`etcdctl snapshot save`): No snapshot was saved.
 enum SnapshotSave {
     static var command: Command {
         Command(

@@ -5,6 +5,9 @@ import EtcdWire
 import Offline
 
 /// Makes the keys under a prefix what they were. Decides where the earlier state is read, and asks before it writes.
+///
+/// Exit status 1 (`etcdctl undo`, `import`): No keys were selected, you did not confirm, or some keys were not written. A key whose lease no longer
+/// exists is not treated as a failure.
 enum UndoCommand {
     static var command: Command {
         Command(

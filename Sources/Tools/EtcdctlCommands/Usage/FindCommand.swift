@@ -6,6 +6,8 @@ import Kubernetes
 
 enum FindCommand {
     /// No other command ends with this status, so that a program can tell it from every failure.
+    ///
+    /// Exit status 7 (`etcdctl find`): No key was found.
     private static let nothingFound: Int32 = 7
 
     static var command: Command {

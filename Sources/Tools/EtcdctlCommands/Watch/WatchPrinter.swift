@@ -5,6 +5,8 @@ import EtcdWire
 import Glibc
 
 /// Prints the responses of a watch, and runs a program for each event.
+///
+/// Exit status 5 (`etcdctl watch`): The member cancelled the watch, for example because the requested revision has been compacted.
 final class WatchPrinter {
     private let output: Output
     private let program: [String]

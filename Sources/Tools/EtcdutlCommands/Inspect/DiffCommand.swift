@@ -5,6 +5,10 @@ import Kubernetes
 import Offline
 
 /// `etcdutl diff`: the first keys in which two copies differ.
+///
+/// Exit status 1 (`etcdutl diff`): The keys differ.
+///
+/// Exit status 2 (`etcdutl diff`): An error of any kind occurred, as with diff(1).
 enum DiffCommand {
     static let command = Command(
         "diff", arguments: "<first> <second> [prefix]", "List the first keys in which two snapshots, backups or stopped members differ",

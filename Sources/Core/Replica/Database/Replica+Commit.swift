@@ -11,6 +11,7 @@ struct CommitTracking {
     var inFlight = 0
     /// When the last batch was handed over.
     var sealedAt: Instant
+    var rareWrites: RareWrites = .init()
     /// The database's `EntryMark` is the latest possible one up to here.
     var marked = LogIndex.zero
     /// With `--keep-bbolt`.
@@ -30,6 +31,7 @@ extension Replica {
             sealOpenBatch(isFinal: true, into: &effects)
         }
         let open = state.store.backend.openOperations
+        commits.rareWrites.note(openOperations: open, delayMax: configuration.rareCommitIntervalMax, now: now)
         guard open > 0, commits.inFlight < configuration.commitsInFlight else { return }
         let isFull = open >= configuration.commitOperations || state.store.backend.openByteCount >= configuration.commitBytes
         guard isFull || nextCommit <= now else { return }
@@ -39,7 +41,8 @@ extension Replica {
     /// When the open batch is handed over at the latest.
     var nextCommit: Instant {
         let isSmall = state.store.backend.openByteCount < configuration.smallCommitBytes
-        return commits.sealedAt + max(configuration.commitInterval, isSmall ? configuration.smallCommitInterval : .zero)
+        guard isSmall else { return commits.sealedAt + configuration.commitInterval }
+        return max(commits.sealedAt + max(configuration.commitInterval, configuration.smallCommitInterval), commits.rareWrites.heldUntil)
     }
 
     @discardableResult
@@ -47,6 +50,7 @@ extension Replica {
         // The database is being replaced.
         guard !isInstalling else { return nil }
         commits.sealedAt = now
+        commits.rareWrites.noteCommit()
         markEntry()
         guard let batch = state.store.backend.seal() else { return nil }
         assert(state.store.backend.openOperations == 0)

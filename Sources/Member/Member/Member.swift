@@ -162,7 +162,8 @@ package final class Member {
     ) throws(StartError) -> [ClientLoop] {
         let (clientGroup, scraperGroup) = (ServerGroup(), ServerGroup())
         let clientLimits = HTTPLimits(flags, connections: connections.clients)
-        let scraperLimits = HTTPLimits.forScrapers(connections: connections.scrapers)
+        var scraperLimits = HTTPLimits.forScrapers(connections: connections.scrapers.connectionsMax)
+        scraperLimits.sharedDescriptors = connections.scrapers.descriptors
         clientGroup.register(in: metrics.registry, listener: "clients", clientLimits)
         scraperGroup.register(in: metrics.registry, listener: "metrics", scraperLimits)
         let control = control
@@ -227,7 +228,7 @@ package final class Member {
         return listeners
     }
 
-    private func makePeers(_ found: Bootstrapped, _ connections: Int, _ status: SharedStatus, _ dialer: Dialer) -> PeerThread {
+    private func makePeers(_ found: Bootstrapped, _ connections: ConnectionShares.Share, _ status: SharedStatus, _ dialer: Dialer) -> PeerThread {
         var identity = PeerIdentity(
             memberID: found.memberID, clusterID: found.clusterID, serverVersion: Release.etcdVersion.description,
             peerURLs: flags.advertisePeerURLs.map(\.text), incarnation: found.directory.incarnation)

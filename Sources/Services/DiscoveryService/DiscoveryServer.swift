@@ -100,8 +100,7 @@ struct DiscoveryServer: Sendable {
         limits.messageBytesMax = 64 << 10
         // The store's own listeners are sockets beside its data, which only this process uses.
         limits.connectionsMax = try Listeners.descriptors().left
-        // The store may be a member in this process, with bounds of its own.
-        limits.fit(to: MemoryLimit.ofProcess.part(2))
+        limits.fit(to: MemoryLimit.ofProcess)
         return limits
     }
 }

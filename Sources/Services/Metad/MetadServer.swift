@@ -90,7 +90,7 @@ struct MetadServer {
         var limits = HTTPLimits()
         (limits.bodyBytesMax, limits.connectionsMax, limits.streamsMax) = (8 << 20, connections, 4096)
         (limits.receiveBufferBytesMax, limits.keptBytesMax) = (128 << 20, 128 << 20)
-        limits.fit(to: MemoryLimit.ofProcess.part(2))
+        limits.fit(to: MemoryLimit.ofProcess)
         return limits
     }
 

@@ -160,10 +160,13 @@ struct ProxyServer {
         // For a member, all clients of the proxy are one. The greediest of them has to lose here, before the member disconnects them all.
         clients.streamsMax /= 2
         clients.keptBytesMax /= 2
-        clients.connectionsMax = descriptors.take(part: 2)
+        // Calls of gRPC share a few connections to members. Each forwarded HTTP request needs its own.
+        let allDescriptors: Int = descriptors.left
+        let half: Int = descriptors.take(part: 2)
+        clients.connectionsMax = settings.mode == .grpc ? allDescriptors : half
         clients.fit(to: .ofProcess)
         // This comes after `fit`, which would raise the memory limits to hold several of the largest requests.
-        if settings.leavesSizeToMembers { clients.messageBytesMax = max(clients.messageBytesMax, min(64 << 20, clients.receiveBufferBytesMax / 2)) }
+        if settings.leavesSizeToMembers { clients.messageBytesMax = max(clients.messageBytesMax, min(64 << 20, MemoryLimit.ofProcess.bytes / 32)) }
         clients.bodyBytesMax = max(clients.bodyBytesMax, clients.messageBytesMax)
         return (clients, scrapers, descriptors.left)
     }

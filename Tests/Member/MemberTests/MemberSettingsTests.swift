@@ -43,13 +43,14 @@ import Testing
         #expect(ReplicaConfiguration(flags).quotaBytes == -1)
     }
 
-    @Test func `the interval and the timeout of pings have an effect together`() {
+    @Test func `the interval and the timeout of pings have an effect together`() throws {
         var flags = EtcdConfiguration()
         (flags.keepAliveInterval, flags.keepAliveTimeout) = (.seconds(5), .zero)
-        let one = HTTPLimits(flags, connections: 1)
+        let share = ConnectionShares(try #require(DescriptorBudget(limit: 1024)), hasScrapers: false).clients
+        let one = HTTPLimits(flags, connections: share)
         #expect(one.keepaliveInterval == .seconds(7200) && one.keepaliveTimeout == .seconds(20))
         flags.keepAliveTimeout = .seconds(3)
-        let both = HTTPLimits(flags, connections: 1)
+        let both = HTTPLimits(flags, connections: share)
         #expect(both.keepaliveInterval == .seconds(5) && both.keepaliveTimeout == .seconds(3))
     }
 }

@@ -99,7 +99,7 @@ def test_strangers_at_the_ports_for_clients_and_peers_leave_a_cluster_alone(clus
     bystander = Bystander(leader, value_bytes=1000)
     with crowds(*(
             ((member.host, port), count, HALF_SAID)
-            for member in (leader, follower) for port, count in ((member.client_port, 230), (member.peer_port, 100)))):
+            for member in (leader, follower) for port, count in ((member.client_port, 280), (member.peer_port, 100)))):
         bystander.end()
         assert leader.metric("etcd_swift_turned_away_total") > 100
     assert all(member.running() for member in cluster.members)
@@ -215,8 +215,8 @@ class MetadForManagers(Metad):
 
 # How to start each program, a page of it, and about how many connections it takes.
 DOORS = {
-    "member": (lambda behind, directory: Server(paths.OURS), "/version", 188),
-    "etcd-proxy grpc": (lambda behind, directory: Proxy("grpc", [behind.address]), "/proxy/health", 125),
+    "member": (lambda behind, directory: Server(paths.OURS), "/version", 250),
+    "etcd-proxy grpc": (lambda behind, directory: Proxy("grpc", [behind.address]), "/proxy/health", 250),
     "etcd-proxy http": (lambda behind, directory: Proxy("http", [behind.address]), "/version", 125),
     "etcd-proxy gateway": (lambda behind, directory: Proxy("gateway", [behind.address]), "/version", 125),
     "etcd-discovery": (lambda behind, directory: Service(paths.DISCOVERY, flags=["--endpoints", behind.endpoint]), "/health", 250),

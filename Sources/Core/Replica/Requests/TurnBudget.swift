@@ -28,7 +28,7 @@ struct TurnBudget {
 
     /// For the next request. `isMemoryScarce`: what is read now may have to be kept until the answer's turn comes, and there is no room for it.
     func forNext(isMemoryScarce: Bool) -> AnswerBudget {
-        if isMemoryScarce { return .atOnce(bytes: bytesMax / 1024) }
+        if isMemoryScarce { return .atOnce(bytes: min(shortBytes, 4 << 10)) }
         return isSpent ? .atOnce(bytes: shortBytes) : shared
     }
 

@@ -23,6 +23,9 @@ extension ClientLoop: GRPCService {
         {
             return server.fail(stream, code: LearnerRefusal.code(for: stream, of: server), message: LearnerRefusal.text)
         }
+        if server.isMemoryFull, GrowingRequest.addsData(method, message) {
+            return server.fail(stream, code: GRPCCode.resourceExhausted, message: GrowingRequest.refusal)
+        }
         link.add(stream, method, message, token: metadata.tokenBytes)
     }
 

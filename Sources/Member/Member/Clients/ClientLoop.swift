@@ -107,6 +107,7 @@ final class ClientLoop: TurnHandler, HTTPServerDelegate {
         if shared.isLeftBehind { endWatches() }
         if shared.servesClients != isReportedServing { reportHealthChange() }
         if shared.service != service { follow(shared.service) }
+        link.passOnBackpressure()
         if commands.hasItems { takeCommands() }
         if answers.hasItems { takeAnswers() }
     }

@@ -15,6 +15,7 @@ final class ReplicaLink {
     /// Nil: tokens are known to the replica.
     private let signedTokens: SignedTokens?
     private var deliveredBytes = 0
+    private var holdsAnswersBack: Bool = false
 
     // Accesses never overlap, and checking that for each request costs more than the access.
     @exclusivity(unchecked) private var uncheckedBatch = OpenBatch()
@@ -58,6 +59,15 @@ final class ReplicaLink {
         assert(loop.isOwnedByThisThread)
         deliveredBytes += answers.block.count
         if replica.backlog.remove(answers) { replica.post(.input(.tick)) }
+    }
+
+    /// Has the replica pause its long answers and the history for watchers while the server's clients have too much unread.
+    @inline(__always)
+    func passOnBackpressure() {
+        guard server.holdsAnswersBack != holdsAnswersBack else { return }
+        holdsAnswersBack.toggle()
+        replica.backlog.note(isLoopFull: holdsAnswersBack)
+        if !holdsAnswersBack { replica.post(.input(.tick)) }
     }
 
     /// Hands the batch to the replica.

@@ -1,22 +1,32 @@
-import CommandLine
 import EtcdPlatform
 
-/// How many connections each kind of a member's listeners takes. The links of other members are in none of the others' way: the cluster keeps its
-/// majority however many clients come, and its clients however many strangers come to the port for peers:
-/// streams between members have reserved places there (`HTTPServer.reservePlace`).
+/// How many connections each kind of a member's listeners takes.
+///
+/// As in etcd, clients may have all descriptors that are not kept back. Peers and scrapers have a minimum within the descriptors that are kept back,
+/// and take more only while clients leave them free. So the cluster keeps its majority however many clients come, and most of its clients however
+/// many strangers come to the port for peers. Streams between members have reserved places there (`HTTPServer.reservePlace`).
 struct ConnectionShares {
-    let peers: Int
-    let scrapers: Int
-    let clients: Int
+    struct Share {
+        let connectionsMax: Int
+        let descriptors: SharedDescriptors
+    }
 
-    /// A member has some ten connections of each other one.
-    private static let peersMax = 256
-    private static let scrapersMax = 128
+    let peers: Share
+    let scrapers: Share
+    let clients: Share
+
+    /// A member has up to eight connections of each other one.
+    private static let (peersMin, peersMax): (Int, Int) = (48, 256)
+    private static let (scrapersMin, scrapersMax): (Int, Int) = (8, 128)
 
     init(_ budget: DescriptorBudget, hasScrapers: Bool) {
-        var budget = budget
-        peers = budget.take(part: 4, countMax: Self.peersMax)
-        scrapers = hasScrapers ? budget.take(part: 8, countMax: Self.scrapersMax) : 0
-        clients = budget.left
+        let all: Int = budget.left + Self.peersMin + Self.scrapersMin
+        func share(from minimum: Int, to maximum: Int) -> Share {
+            Share(connectionsMax: maximum, descriptors: SharedDescriptors(connectionsMax: all, guaranteedConnections: minimum))
+        }
+        var rest: DescriptorBudget = budget
+        peers = share(from: Self.peersMin, to: rest.take(part: 4, countMax: Self.peersMax))
+        scrapers = share(from: Self.scrapersMin, to: hasScrapers ? rest.take(part: 8, countMax: Self.scrapersMax) : 0)
+        clients = share(from: rest.left, to: budget.left)
     }
 }

@@ -34,6 +34,9 @@ extension ReplicaConfiguration {
         initialElectionTickAdvance = flags.initialElectionTickAdvance
         commitInterval = flags.backendBatchInterval
         smallCommitInterval = flags.smallBatchInterval
+        // `--backend-batch-interval` makes both intervals equal, and is a maximum. The bbolt checkpoint has to follow the writes closely.
+        let hasDefaultIntervals: Bool = flags.smallBatchInterval != flags.backendBatchInterval
+        if hasDefaultIntervals, flags.keepsBbolt != true { rareCommitIntervalMax = .seconds(3600) }
         commitOperations = flags.backendBatchLimit
         progressInterval = flags.watchProgressNotifyInterval
         autoCompaction = flags.autoCompaction.rule
@@ -83,12 +86,13 @@ extension EtcdConfiguration.AutoCompaction {
 
 extension HTTPLimits {
     /// The receive limit leaves room beside the request for its envelope (limits.tsv, "gRPC receive limit").
-    init(_ flags: EtcdConfiguration, connections: Int) {
+    init(_ flags: EtcdConfiguration, connections: ConnectionShares.Share) {
         self.init()
         messageBytesMax = flags.maxRequestBytes + 524_288
         bodyBytesMax = messageBytesMax
         concurrentStreamsMax = flags.maxConcurrentStreams
-        connectionsMax = connections
+        connectionsMax = connections.connectionsMax
+        sharedDescriptors = connections.descriptors
         keepaliveMinTime = flags.keepAliveMinTime
         // As in etcd, neither has an effect alone.
         if flags.keepAliveInterval > .zero, flags.keepAliveTimeout > .zero {
@@ -104,9 +108,10 @@ extension EtcdConfiguration {
 }
 
 extension PeerLimits {
-    init(_ flags: EtcdConfiguration, connections: Int) {
+    init(_ flags: EtcdConfiguration, connections: ConnectionShares.Share) {
         self.init()
-        connectionsMax = connections
+        connectionsMax = connections.connectionsMax
+        sharedDescriptors = connections.descriptors
         readTimeout = flags.raftReadTimeout
         writeTimeout = flags.raftWriteTimeout
         heartbeatInterval = flags.heartbeatInterval

@@ -1,4 +1,5 @@
 import EtcdBase
+import EtcdPlatform
 
 /// Bounds and times of the peer protocol (limits.tsv, "peer").
 package struct PeerLimits: Sendable {
@@ -57,6 +58,8 @@ package struct PeerLimits: Sendable {
     package var receiveBufferBytesMax = 256 << 20
     /// Connections of other members, and of strangers.
     package var connectionsMax = 1024
+    /// `HTTPLimits.sharedDescriptors`.
+    package var sharedDescriptors: SharedDescriptors?
 
     package init() {}
 }

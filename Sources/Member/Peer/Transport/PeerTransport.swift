@@ -115,6 +115,7 @@ package final class PeerTransport: TimerHandler {
         http.writeStallTimeout = limits.writeTimeout
         http.bodyTimeout = limits.snapshotStallTimeout
         http.connectionsMax = limits.connectionsMax
+        http.sharedDescriptors = limits.sharedDescriptors
         // A stream's own bound comes first.
         http.connectionOutputBytesMax = limits.streamQueueBytesMax * 2
         return http

@@ -83,6 +83,23 @@ final class HTTP1Session {
             inputOffset = 0
         }
         countInput(connection.isClosed || phase == .closing ? 0 : input.count - inputOffset)
+        reserveMemory()
+    }
+
+    /// A long body is read on only when there is memory for all of it. Until then, TCP makes the client wait.
+    func reserveMemory() {
+        guard server.backpressure != nil, let stream, stream.reservation != .made, !stream.ended, !takesPieces(stream) else { return }
+        guard stream.pending.count >= server.announcedWindowBytes || stream.reservation == .wanted else { return }
+        let wholeBytes: Int
+        switch phase {
+        case .body(let left): wholeBytes = stream.pending.count + left
+        case .chunked: wholeBytes = server.bodyBytesMax(stream)
+        case .head, .admitting, .responding, .closing: return
+        }
+        stream.reservation = .wanted
+        guard server.reserve(stream, wholeBytes, on: connection) else { return }
+        phaseSince = server.loop.now
+        connection.arm()
     }
 
     private func countInput(_ bytes: Int) {
@@ -252,6 +269,7 @@ final class HTTP1Session {
         server.didCall = true
         if stream.isBodyStreamed { return server.uploads?.requestEnded(stream.handle) ?? () }
         guard !stream.ended else { return }
+        if stream.kind == .translatedUnary, !server.mayServe(stream.pending.count, on: connection) { return connection.makeWait(stream.handle) }
         if stream.kind == .translatedUnary || stream.kind == .translatedStreaming {
             stream.translation?.bodyEnded(TranslatedCall(stream, server))
             return
@@ -410,7 +428,7 @@ final class HTTP1Session {
         let limits = server.limits
         return switch phase {
         case .head: phaseSince + (isInHead || served == 0 ? limits.headTimeout + connection.allowance : limits.idleTimeout)
-        case .body, .chunked: isBidirectional ? .distantFuture : phaseSince + limits.bodyTimeout
+        case .body, .chunked: isBidirectional || connection.waits.contains(.receiving) ? .distantFuture : phaseSince + limits.bodyTimeout
         case .admitting, .responding, .closing: .distantFuture
         }
     }

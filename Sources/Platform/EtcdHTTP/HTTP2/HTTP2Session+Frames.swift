@@ -184,11 +184,10 @@ extension HTTP2Session {
 
     /// From now on the client keeps to the server's settings.
     private func settingsAcknowledged() throws(HTTP2Failure) {
-        guard !isAcknowledged else { return try judgeMistake() }
+        guard let window = announcedWindow.take() else { return try judgeMistake() }
         isAcknowledged = true
-        let change = Int(server.limits.streamWindowBytes) - Self.windowBytes
-        guard change != 0 else { return }
-        for stream in streams.first(openStreams, in: server.streams) { stream.receiveWindow += change }
+        changeRequestWindow(to: window)
+        announceWindow()
     }
 
     /// RFC 9113 §6.5.2

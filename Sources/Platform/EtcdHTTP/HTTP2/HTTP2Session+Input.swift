@@ -5,7 +5,8 @@ extension HTTP2Session {
     /// Serves a unary call whose whole message is in one frame, the last one: most calls come so. False for all others.
     func serveAtOnce(_ stream: ServerStream, _ bytes: RawSpan) -> Bool {
         guard stream.kind == .unary, !stream.ended, !stream.messageSeen, stream.pending.isEmpty, bytes.byteCount >= 5,
-            connection.pacing.isEmpty, connection.hasRoomForCall, messageSize(stream, bytes) == bytes.byteCount
+            connection.pacing.isEmpty, connection.hasRoomForCall, messageSize(stream, bytes) == bytes.byteCount,
+            server.mayServe(bytes.byteCount, on: connection)
         else { return false }
         stream.messageSeen = true
         stream.remoteClosed = true
@@ -155,7 +156,9 @@ extension HTTP2Session {
 
     /// A call does not overtake those that wait.
     private func serveInOrder(_ stream: ServerStream) {
-        guard connection.pacing.isEmpty, connection.hasRoomForCall else { return connection.makeWait(stream.handle) }
+        let bytes: Int = unsafe stream.borrowed?.count ?? stream.pending.count
+        let isItsTurn: Bool = connection.pacing.isEmpty && connection.hasRoomForCall && server.mayServe(bytes, on: connection)
+        guard isItsTurn else { return connection.makeWait(stream.handle) }
         serve(stream)
     }
 
@@ -185,7 +188,7 @@ extension HTTP2Session {
     private func hand(_ stream: ServerStream, _ message: RawSpan) {
         server.willServe(stream, on: connection)
         if stream.kind == .unary {
-            server.keepLong(stream, message.byteCount)
+            server.keepMessage(stream, message.byteCount)
             stream.isServed = true
             connection.pacing.begin()
             server.countBegin(of: stream, on: connection, isUnary: true)

@@ -46,7 +46,31 @@ extension HTTP2Session {
         reserveMemory()
     }
 
-    private var windowBytes: Int { Int(server.limits.streamWindowBytes) }
+    private var windowBytes: Int { requestWindow }
+
+    /// Tells the client the server's present window for requests. One change is under way at a time.
+    func announceWindow() {
+        let window: Int = server.announcedWindowBytes
+        guard window != requestWindow, announcedWindow == nil, !isOver else { return }
+        announcedWindow = window
+        send(settings: [(4, UInt32(window))])
+        connection.needsFlush()
+        // The client may use a larger window before its acknowledgement arrives.
+        if window > requestWindow { changeRequestWindow(to: window) }
+    }
+
+    /// The change also applies to the open streams (RFC 9113 §6.9.2), which may then have no room for what they were allowed to send.
+    func changeRequestWindow(to window: Int) {
+        let change: Int = window - requestWindow
+        guard change != 0 else { return }
+        requestWindow = window
+        let open: [ServerStream] = streams.first(openStreams, in: server.streams)
+        for stream in open { stream.receiveWindow += change }
+        guard change < 0 else { return }
+        for stream in open where !stream.remoteClosed && !stream.ended {
+            if stream.reservation == .made { openWindow(stream, for: stream.awaitedBytes) } else { letContinue(stream) }
+        }
+    }
 
     /// Of the incomplete message, with its prefix; of a body, what it has at most.
     private func wholeBytes(_ stream: ServerStream) -> Int {

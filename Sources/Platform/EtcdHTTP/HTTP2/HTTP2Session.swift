@@ -40,6 +40,10 @@ final class HTTP2Session {
     var isEstablished = false
     /// The client knows the server's settings.
     var isAcknowledged = false
+    /// How much the client may send on a new stream.
+    var requestWindow: Int = HTTP2Session.windowBytes
+    /// The value of `requestWindow` in the settings that the client has not acknowledged yet.
+    var announcedWindow: Int?
     /// The highest stream that the client has begun.
     var lastStream: Int32 = 0
     /// The highest stream that ended before the client knew. What still comes for such streams is no mistake.
@@ -142,15 +146,20 @@ final class HTTP2Session {
         // httpx opens one stream at a time until it is told how many it may open, also where there is no bound. Clients in Java take more than 2³¹ − 1 for a
         // negative number, and wait for ever.
         let settings: [(id: UInt8, value: UInt32)] = [
-            (3, min(limits.concurrentStreamsMax, UInt32(Int32.max))), (4, UInt32(limits.streamWindowBytes)), (6, UInt32(limits.headerBytesMax)),
+            (3, min(limits.concurrentStreamsMax, UInt32(Int32.max))), (4, UInt32(server.announcedWindowBytes)), (6, UInt32(limits.headerBytesMax)),
         ]
+        announcedWindow = server.announcedWindowBytes
+        send(settings: settings)
+        openConnectionWindow()
+    }
+
+    func send(settings: [(id: UInt8, value: UInt32)]) {
         waiting.append(frame: .settings, stream: 0, count: 6 * settings.count)
         for (id, value) in settings {
             waiting.append(0)
             waiting.append(id)
             waiting.append(bigEndian: value)
         }
-        openConnectionWindow()
     }
 
     // MARK: Streams
@@ -159,7 +168,7 @@ final class HTTP2Session {
 
     func add(_ stream: ServerStream) {
         stream.sendWindow = streamSendWindow
-        stream.receiveWindow = isAcknowledged ? Int(server.limits.streamWindowBytes) : Self.windowBytes
+        stream.receiveWindow = requestWindow
         streams.add(stream, in: server.streams)
     }
 

@@ -12,6 +12,8 @@ struct OutgoingQueue: ~Copyable {
     private var offset = 0
     /// Unsent bytes of all pieces.
     private(set) var bytes = 0
+    /// Unsent bytes of the pieces that have a charge.
+    private(set) var chargedBytes: Int = 0
 
     init() { unsafe pieces = nil }
 
@@ -26,6 +28,7 @@ struct OutgoingQueue: ~Copyable {
     mutating func append(_ piece: consuming Outgoing) {
         if count == capacity { grow() }
         bytes += piece.count
+        if piece.charge != nil { chargedBytes += piece.count }
         let position = head &+ count
         unsafe (pieces.unsafelyUnwrapped + (position < capacity ? position : position &- capacity)).initialize(to: piece)
         count += 1
@@ -52,6 +55,7 @@ struct OutgoingQueue: ~Copyable {
             let copied = unsafe first.pointee.copy(from: offset, upTo: rest, into: &out)
             rest -= copied
             offset += copied
+            noteSent(copied)
             if unsafe offset == first.pointee.count { dropFirst() }
         }
     }
@@ -61,8 +65,16 @@ struct OutgoingQueue: ~Copyable {
         guard let slice = unsafe (pieces.unsafelyUnwrapped + head).pointee.slice(from: offset, count: wanted) else { return nil }
         bytes -= wanted
         offset += wanted
+        noteSent(wanted)
         if firstPieceBytes == 0 { dropFirst() }
         return slice
+    }
+
+    /// `count` bytes of the first piece have been taken.
+    @inline(__always)
+    private mutating func noteSent(_ count: Int) {
+        guard chargedBytes > 0, unsafe (pieces.unsafelyUnwrapped + head).pointee.charge != nil else { return }
+        chargedBytes -= count
     }
 
     private mutating func dropFirst() {
@@ -76,6 +88,7 @@ struct OutgoingQueue: ~Copyable {
     mutating func removeAll() {
         while count > 0 { dropFirst() }
         bytes = 0
+        chargedBytes = 0
         guard capacity > 16 else { return }
         unsafe pieces?.deallocate()
         unsafe pieces = nil

@@ -33,9 +33,14 @@ final class Acceptor: EventHandler, TimerHandler {
             guard server.hasRoom || server.connectionCount > 0 else { return pause() }
             switch listener.accept() {
             case .connection(let descriptor):
-                // All connections were looked at for one that gets no place: once a turn is enough.
-                guard server.hasRoom || server.makeRoom(for: descriptor) else { return }
-                place(descriptor)
+                // All connections were looked at for one that gets no ordinary place: once a turn is enough.
+                switch server.findPlace(for: descriptor) {
+                case .ordinary: place(descriptor)
+                case .spare:
+                    server.assign(to: server.seat)
+                    return server.take(Arrival(descriptor: descriptor, listener: listener, traffic: traffic), .spare)
+                case nil: return
+                }
             case .none: return
             case .exhausted:
                 let reason = "no descriptor is left for new connections; they wait until one is free: raise the limit of open files (ulimit -n)"

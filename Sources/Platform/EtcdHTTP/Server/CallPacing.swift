@@ -5,7 +5,7 @@
 /// making are estimated by the size of the last ones. Calls beyond the bound wait here, and count as not yet received.
 struct CallPacing {
     /// Given to the service and not answered yet.
-    private var served = 0
+    private(set) var served = 0
     /// Running average of the answers' sizes. The start is a guess that lets 64 calls be served together.
     private var answerBytes = 256 << 10
     /// Calls that wait, oldest first from `next` on. Those that have ended meanwhile are still in it.
@@ -14,6 +14,7 @@ struct CallPacing {
 
     var isEmpty: Bool { waiting.isEmpty }
     var count: Int { waiting.count - next }
+    var first: StreamHandle? { next < waiting.count ? waiting[next] : nil }
 
     /// One more call may be served.
     @inline(__always)

@@ -1,6 +1,7 @@
 import CEtcdSystem
 import EtcdBase
 import EtcdPlatform
+import Synchronization
 
 /// One accepted socket: reads, tells HTTP/1.1 and HTTP/2 apart by the first bytes, writes what the session encoded, and closes
 /// what is too slow. Small until the first byte arrives. Loop's thread.
@@ -49,6 +50,20 @@ final class Connection: EventHandler, TimerHandler {
     var reservationUsedAt = Instant(nanoseconds: 0)
     /// When such a message last grew by `HTTPLimits.progressBytesMin`.
     var reservationAdvancedAt = Instant(nanoseconds: .min)
+    /// The whole size of those messages, when the last one was reserved, and what `Backpressure.reservedBytes` contains of them.
+    var reservedBytes: Int = 0
+    var reservationMadeAt: Instant = .init(nanoseconds: 0)
+    var countedReservation: Int = 0
+    /// The queues of `Backpressure` that it is in.
+    var waits: Backpressure.Wait = []
+    /// It has been allowed to write long output, until its queues are empty.
+    private var writesLongOutput: Bool = false
+    private(set) var receivedBytes: UInt64 = 0
+    private(set) var writtenBytes: UInt64 = 0
+    /// Nil until the connection has held something while memory was short.
+    var pace: ConnectionPace?
+    /// `ServerGroup.handshakes` counts it.
+    private var isShakingHands: Bool = false
     /// Bytes that are remembered of its calls.
     var keptBytes = 0
     var openStreams = 0
@@ -97,7 +112,14 @@ final class Connection: EventHandler, TimerHandler {
     func start() -> Bool {
         do throws(SystemError) { try stream.start(.readable, self) } catch { return false }
         arm()
+        setShakingHands(stream.isSecure)
         return true
+    }
+
+    private func setShakingHands(_ isShaking: Bool) {
+        guard isShaking != isShakingHands else { return }
+        isShakingHands = isShaking
+        server.group.handshakes.wrappingAdd(isShaking ? 1 : -1, ordering: .relaxed)
     }
 
     /// The client's address and port as text.
@@ -126,23 +148,34 @@ final class Connection: EventHandler, TimerHandler {
     }
 
     private func readSome() {
-        let buffer = unsafe server.readBuffer
+        let buffer = unsafe UnsafeMutableRawBufferPointer(rebasing: server.readBuffer.prefix(readBytesMax))
         switch unsafe stream.read(into: buffer) {
         case .wouldBlock: return
         case .ended: ended()
         case .bytes(let count):
             lastReadAt = server.loop.now
+            receivedBytes &+= UInt64(count)
             server.counters.received.add(UInt64(count))
+            server.noteActivity(count)
             if case .http2(let session) = state { session.pingSentAt = nil }
             unsafe receive(UnsafeRawBufferPointer(rebasing: buffer[..<count]))
             if !isClosed, !isAtRest { needsFlush() }
         }
     }
 
+    /// One read can bring thousands of requests, or a long body that HTTP/1 has no window for. The rest waits in the kernel.
+    @inline(__always)
+    private var readBytesMax: Int {
+        let isWindowReduced: Bool = server.announcedWindowBytes < Int(server.limits.streamWindowBytes)
+        guard isWindowReduced, reservations == 0 else { return .max }
+        if case .http2 = state, !server.throttlesReading { return .max }
+        return server.announcedWindowBytes
+    }
+
     /// A flush would find nothing to do. So it is mostly after a request whose answer comes later.
     private var isAtRest: Bool {
         guard case .http2(let session) = state, !isBehind, queuedBytes == 0, pacing.isEmpty, !closeAfterFlush else { return false }
-        return session.isAtRest
+        return session.isAtRest && !server.throttlesReading
     }
 
     /// The client has left, or was turned away before its first request.
@@ -183,6 +216,7 @@ final class Connection: EventHandler, TimerHandler {
             state = .sniffing(known)
             return
         }
+        setShakingHands(false)
         if isPrefix {
             let session = HTTP2Session(connection: self, server: server)
             state = .http2(session)
@@ -238,6 +272,8 @@ final class Connection: EventHandler, TimerHandler {
         defer { isBehind = queuedBytes > 0 || blockedSince != nil }
         guard blockedSince == nil else { return pauseOrResumeReading() }
         let queuedBefore = queuedBytes
+        if queuedBefore > HTTP2Session.frameBytesMax, !writesLongOutput { writesLongOutput = server.mayWriteLongOutput(on: self) }
+        let mayWrite: Bool = queuedBefore <= HTTP2Session.frameBytesMax || writesLongOutput
         var more = true
         var rounds = 0
         while more, rounds < roundsMax {
@@ -248,22 +284,42 @@ final class Connection: EventHandler, TimerHandler {
                 server.output.append(prelude.span)
                 self.prelude = nil
             }
-            let limit = share * server.limits.writeAheadBytes
+            // With a limit of zero, HTTP/2 still sends its control frames, such as the answer to a ping.
+            let limit = mayWrite ? share * server.writeAheadBytes : 0
             switch state {
             case .http2(let session): session.encode(limit: limit)
             case .http1(let session): session.encode(limit: limit)
             case .webSocket(let session): session.encode(limit: limit)
             case .sniffing, .closed: break
             }
-            more = server.output.count + server.outputSlices.byteCount >= limit
+            let encodedBytes: Int = server.output.count + server.outputSlices.byteCount
+            more = mayWrite && encodedBytes >= limit
+            writtenBytes &+= UInt64(encodedBytes)
             if !server.output.isEmpty, !writeOutput() { more = false }
+            server.noteActivity(encodedBytes)
         }
         guard !isClosed else { return }
-        noteProgress(queuedBytes < queuedBefore)
+        if queuedBytes == 0 { writesLongOutput = false }
+        noteProgress(queuedBytes < queuedBefore || !mayWrite)
         if !pacing.isEmpty { serveWaiting() }
         pauseOrResumeReading()
         if more { return needsFlush() }
         if blockedSince == nil, isFinished { close() }
+    }
+
+    /// The connection's turn has come after `Backpressure.Wait.writing`.
+    func beginLongOutput() {
+        writesLongOutput = true
+        flush(roundsMax: 1)
+    }
+
+    /// The connection's turn has come after `Backpressure.Wait.receiving`.
+    func reserveMemory() {
+        switch state {
+        case .http2(let session): session.reserveMemory()
+        case .http1(let session): session.reserveMemory()
+        case .webSocket, .sniffing, .closed: break
+        }
     }
 
     /// Long writes need fewer system calls, and wake the client less often.
@@ -276,12 +332,14 @@ final class Connection: EventHandler, TimerHandler {
     }
 
     /// Hands waiting calls to the service as far as there is room.
-    private func serveWaiting() {
-        guard case .http2(let session) = state else { return }
-        while hasRoomForCall, let handle = pacing.takeNext() {
+    func serveWaiting() {
+        while hasRoomForCall, !isClosed, let handle = pacing.first {
+            let stream: ServerStream? = server.stream(handle).flatMap { $0.ended ? nil : $0 }
+            guard server.mayServe(stream?.pending.count ?? 0, on: self) else { return }
+            _ = pacing.takeNext()
             server.waitingCalls -= 1
-            guard let stream = server.stream(handle), !stream.ended else { continue }
-            session.serve(stream)
+            guard let stream else { continue }
+            if case .http2(let session) = state { session.serve(stream) } else { stream.translation?.bodyEnded(TranslatedCall(stream, server)) }
         }
     }
 
@@ -290,12 +348,15 @@ final class Connection: EventHandler, TimerHandler {
         server.waitingCalls += 1
     }
 
-    var hasRoomForCall: Bool { pacing.hasRoom(queuedBytes: queuedBytes, server.limits) }
+    /// While clients have too much unread, one that has long output waiting gets no more of it.
+    var hasRoomForCall: Bool {
+        let isHeldForMemory: Bool = server.holdsAnswersBack && queuedBytes > server.limits.streamHighWater
+        return !isHeldForMemory && pacing.hasRoom(queuedBytes: queuedBytes, server.limits)
+    }
 
-    var unreadBytes: Int { queuedBytes + unsent.count - unsentOffset + kernelBytes }
+    var unreadBytes: Int { queuedBytes + unsent.count - unsentOffset }
 
-    /// What a full socket holds, where that counts.
-    private var kernelBytes: Int { blockedSince == nil ? 0 : server.limits.scarceMemory?.fullSocketBytes ?? 0 }
+    var socketBytes: Int { Socket.bufferedBytes(stream.descriptor) }
 
     /// Where memory is scarce, all sockets have such a limit already.
     func limitKernelQueue() {
@@ -389,9 +450,8 @@ final class Connection: EventHandler, TimerHandler {
 
     private func keep(_ output: borrowing ByteBuffer, from start: Int) {
         unsent.append(output.span._extracting(unchecked: start, count: output.count - start))
-        server.unsentBytes += output.count - start - kernelBytes
+        server.unsentBytes += output.count - start
         blockedSince = server.loop.now
-        server.unsentBytes += kernelBytes
         updateWaiting()
         arm()
     }
@@ -410,7 +470,6 @@ final class Connection: EventHandler, TimerHandler {
         }
         unsent.removeAll(keepingCapacity: false)
         unsentOffset = 0
-        server.unsentBytes -= kernelBytes
         blockedSince = nil
         // The flush that follows tells whether the windows are shut.
         shutSince = nil
@@ -439,10 +498,17 @@ final class Connection: EventHandler, TimerHandler {
             isPaused = false
         }
         var mayRead = !isPaused
-        if case .http1(let session) = state, session.isFull || isHeldBack { mayRead = false }
+        if case .http1(let session) = state, session.isFull || isHeldBack || waits.contains(.receiving) { mayRead = false }
+        if server.throttlesReading, hasBacklogOfCalls { mayRead = false }
         guard mayRead != reads else { return }
         reads = mayRead
         updateWaiting()
+    }
+
+    /// Many calls wait for the service. Reading more would only move the client's queue into the server.
+    var hasBacklogOfCalls: Bool {
+        let callsMax: Int = max(8, server.announcedWindowBytes / ServerStream.bytesEach)
+        return queuedBytes == 0 && pacing.count + pacing.served > callsMax
     }
 
     // MARK: Time
@@ -508,7 +574,10 @@ final class Connection: EventHandler, TimerHandler {
         guard !isClosed else { return }
         let last = state
         state = .closed
-        server.unsentBytes -= unsent.count - unsentOffset + kernelBytes
+        server.unsentBytes -= unsent.count - unsentOffset
+        unsent.removeAll(keepingCapacity: false)
+        unsentOffset = 0
+        setShakingHands(false)
         server.waitingCalls -= pacing.count
         server.loop.cancel(timer)
         stream.close()

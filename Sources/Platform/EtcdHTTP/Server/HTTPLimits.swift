@@ -23,7 +23,7 @@ package struct HTTPLimits: Sendable {
     package var headerFieldsMax = 256
     /// CONTINUATION frames of one header block. Without a bound, a client could send empty ones for ever (CVE-2024-27316).
     package var continuationsMax = 8
-    /// Bytes of incomplete requests held by all servers; beyond it a growing request is refused.
+    /// Bytes of incomplete requests held by all servers; without a `budget`, a growing request is refused beyond it.
     package var receiveBufferBytesMax = 256 << 20
     /// The same for one connection, whose other requests go on. Less than what has the largest client disconnected.
     var connectionReceiveBytesMax: Int { receiveBufferBytesMax / 8 * 5 }
@@ -37,7 +37,7 @@ package struct HTTPLimits: Sendable {
 
     /// --max-concurrent-streams, for each connection.
     package var concurrentStreamsMax = UInt32.max
-    /// Streams of all servers; beyond it new ones are refused.
+    /// Streams of all servers; without a `budget`, new ones are refused beyond it.
     package var streamsMax = 1 << 18
     /// A stream with more queued bytes than `streamHighWater` is told to be writable again below `streamLowWater`.
     package var streamHighWater = 512 << 10
@@ -49,7 +49,7 @@ package struct HTTPLimits: Sendable {
     package var connectionServedBytesMax = 16 << 20
     /// A connection with more answers unread gets no more of them: the calls fail. Only answers far larger than expected lead here.
     package var connectionAnswerBytesMax = 256 << 20
-    /// Output of all servers that clients have not taken; beyond it the connection that holds the most is closed.
+    /// Output of all servers that clients have not taken.
     package var outputBytesMax = 768 << 20
     /// Encoded bytes made ahead of what the socket takes.
     package var writeAheadBytes = 64 << 10
@@ -73,6 +73,10 @@ package struct HTTPLimits: Sendable {
 
     /// Of all servers; beyond it `Occupant` says who gives up a place for a new one.
     package var connectionsMax = Int.max
+    /// The descriptors that this listener shares with the other listeners of the process. Nil: `connectionsMax` of them are its own.
+    package var sharedDescriptors: SharedDescriptors?
+    /// Further places for newcomers when all connections are being served, so that a health check gets in. The oldest one is reused.
+    package var spareConnections: Int = 0
     /// Time that a new connection has for its first request before it is the first to give up its place.
     package var silenceMax = Interval.seconds(1)
     /// For the first complete request head or HTTP/2 preface, and for each HTTP/1 request head from its first byte. A distant client
@@ -105,29 +109,19 @@ package struct HTTPLimits: Sendable {
 
     // MARK: Memory
 
-    /// Nil: it is ample, and the bounds are not lowered (`fit`).
+    /// Nil: only the fixed bounds apply, as at the listeners for peers and for metrics.
+    package var budget: MemoryBudget?
+    /// Nil: it is ample, and the buffers of a connection have their full size (`fit`).
     package internal(set) var scarceMemory: MemoryLimit?
-    /// For so long, lowered bounds may be passed while the process uses little (`HTTPServer+ScarceMemory`).
-    var shortagePatience = Interval.seconds(2)
+    /// While memory is short, a client is stalled if it moves less than a twentieth of what it holds in this time (`TransferPace`).
+    package var shortagePatience = Interval.seconds(3)
     /// A stream keeps a buffer of this size for its next request.
     var spareRequestBytesMax = 64 << 10
 
     package init() {}
 
-    /// For listeners that serve only metrics and health.
-    package static func forScrapers(connections: Int) -> HTTPLimits {
-        var limits = HTTPLimits()
-        limits.connectionsMax = connections
-        limits.bodyBytesMax = 64 << 10
-        limits.streamsMax = 4096
-        limits.receiveBufferBytesMax = 16 << 20
-        limits.outputBytesMax = 64 << 20
-        limits.keptBytesMax = 16 << 20
-        limits.fit(to: MemoryLimit.ofProcess.part(4))
-        return limits
-    }
-
-    /// Above this the client that holds the most is disconnected. Where a request would be refused at a limit, well before that.
+    /// Without a `budget`, the client that holds the most is disconnected above this. Where a request would be refused at a limit, well before
+    /// that. With a budget, only clients that are stalled or that alone hold a large part are disconnected.
     @inline(__always)
     func bound(of supply: SharedSupply) -> Int {
         switch supply {

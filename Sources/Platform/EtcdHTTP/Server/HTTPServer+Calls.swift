@@ -92,6 +92,7 @@ extension HTTPServer {
             countEnd(of: stream, code: code)
         } else if stream.isStreaming {
             stream.isStreaming = false
+            streamingCalls -= 1
             countEnd(of: stream, code: code)
         }
     }
@@ -99,6 +100,10 @@ extension HTTPServer {
     @inline(__always)
     private func countEnd(of stream: ServerStream, code: Int) {
         calls.ended(stream.method, code: code)
+        if let call = stream.longCall {
+            stream.longCall = nil
+            backpressure?.end(call)
+        }
         if isFollowing { endFollowing(stream, code: code) }
     }
 
@@ -106,6 +111,7 @@ extension HTTPServer {
     @inline(__always)
     func countBegin(of stream: ServerStream, on connection: Connection, isUnary: Bool) {
         connection.hasAsked = true
+        if !isUnary { streamingCalls += 1 }
         calls.began(stream.method, client: connection.clientVersion(stream.head), isUnary: isUnary)
         if isFollowing { beginFollowing(stream) }
     }
@@ -321,7 +327,8 @@ extension HTTPServer {
             return respond(stream.handle, status: 404, headers: [], body: Bytes("404 page not found\n"))
         }
         // One read may bring thousands of requests for a long page.
-        guard !isOutOfMemory else { return refuseForMemory(stream, "clients have left too many answers unread") }
+        let isReading: Bool = stream.connection.map { $0.queuedBytes <= limits.streamHighWater } ?? true
+        guard isReading || !hasTooMuchUnread else { return refuseForMemory(stream, "this connection has too many unread answers; read them first") }
         didCall = true
         stream.connection?.hasAsked = true
         keepLong(stream, body.count)

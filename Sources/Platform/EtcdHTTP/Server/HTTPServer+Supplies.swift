@@ -1,4 +1,3 @@
-import CEtcdSystem
 import EtcdBase
 import EtcdPlatform
 import Synchronization
@@ -7,13 +6,13 @@ import Synchronization
 extension HTTPServer {
     // MARK: Use
 
-    private var outputBytes: Int { queuedBytes + unsentBytes }
+    var outputBytes: Int { queuedBytes - sharedOutput.repeatedBytes + unsentBytes }
 
     /// What the clients of all servers have yet to take.
     package var unreadBytes: Int { total(group.outputBytes, published.outputBytes, outputBytes) }
-    var unfinishedBytes: Int { total(group.inputBytes, published.inputBytes, inputBytes) }
+    package var unfinishedBytes: Int { total(group.inputBytes, published.inputBytes, inputBytes) }
     private var promisedBytes: Int { total(group.awaitedBytes, published.awaitedBytes, awaitedBytes) }
-    private var rememberedBytes: Int { total(group.keptBytes, published.keptBytes, keptBytes) }
+    var rememberedBytes: Int { total(group.keptBytes, published.keptBytes, keptBytes) }
     var openStreams: Int { total(group.streams, published.streams, streamCount) }
 
     /// A sum over all servers: what the others have published, and this one's present number.
@@ -39,7 +38,7 @@ extension HTTPServer {
             connection.reservationUsedAt = loop.now
             countAwaited(-min(bytes.byteCount, stream.awaitedBytes), of: stream, on: connection)
         } else {
-            guard unfinishedBytes + bytes.byteCount <= limits.receiveBufferBytesMax else {
+            guard backpressure != nil || unfinishedBytes + bytes.byteCount <= limits.receiveBufferBytesMax else {
                 refuseForMemory(stream, "too many bytes of incomplete requests")
                 return false
             }
@@ -62,16 +61,21 @@ extension HTTPServer {
         if stream.isCall { refuse(stream, code: GRPCCode.resourceExhausted, text) } else { refuse(stream, status: 503, text + "\n") }
     }
 
-    /// Reserves memory for a message of `bytes` that is not complete. A connection gets as much as it leaves to the others, and always enough
-    /// for one message, so that those which wait have something to wait for. What is reserved and has not come costs no memory yet, and no client is
+    /// Reserves memory for a message of `bytes` that is not complete. A connection gets as much as it leaves to the others, and enough for
+    /// one message when its turn comes. What is reserved and has not come costs no memory yet, and no client is
     /// disconnected for it.
     func reserve(_ stream: ServerStream, _ bytes: Int, on connection: Connection) -> Bool {
         let growth = max(0, bytes - stream.pending.count)
         let bound = limits.bound(of: .unfinishedBytes)
-        // Well below what `HostShare` calls a large part: who keeps to its windows is not disconnected for what they let through.
+        // Well below what `Holder` calls a large part: who keeps to its windows is not disconnected for what they let through.
         let share = min(bound - unfinishedBytes - promisedBytes - growth, bound / 16)
         guard connection.reservations == 0 || connection.unfinishedBytes + connection.awaitedBytes + growth <= share else { return false }
+        guard mayReceive(bytes, on: connection) else { return false }
         countAwaited(growth, of: stream, on: connection)
+        stream.reservedBytes = bytes
+        connection.reservedBytes += bytes
+        connection.reservationMadeAt = loop.now
+        countReservations(of: connection)
         stream.reservation = .made
         connection.reservations += 1
         connection.reservationUsedAt = loop.now
@@ -85,6 +89,8 @@ extension HTTPServer {
             if stream.reservation == .made {
                 countAwaited(-stream.awaitedBytes, of: stream, on: connection)
                 connection.reservations -= 1
+                connection.reservedBytes -= stream.reservedBytes
+                countReservations(of: connection)
                 // Another message may go on.
                 connection.needsFlush()
             }
@@ -109,6 +115,7 @@ extension HTTPServer {
         stream.keptBytes += bytes
         stream.connection?.keptBytes += bytes
         keptBytes += bytes
+        noteActivity(abs(bytes))
     }
 
     /// The head or the whole message of a request, which somebody has until it is answered.
@@ -120,9 +127,9 @@ extension HTTPServer {
 
     // MARK: Shares
 
-    func disconnect(_ connection: Connection, _ reason: DisconnectedClient.Reason) {
+    func disconnect(_ connection: Connection, _ reason: DisconnectedClient.Reason, _ limit: ReachedLimit? = nil, held: Int? = nil) {
         let supply: SharedSupply = if case .heldMost(let supply) = reason { supply } else { .unreadBytes }
-        let client = DisconnectedClient(address: connection.address.string, reason: reason, held: connection.held(of: supply))
+        let client = DisconnectedClient(address: connection.address.string, reason: reason, held: held ?? connection.held(of: supply), limit: limit)
         isDisconnecting = true
         if limits.scarceMemory != nil { connection.dropUnsent() }
         connection.close()
@@ -135,78 +142,6 @@ extension HTTPServer {
     func noteRefused(_ connection: RefusedConnection) {
         if !connection.isProbe { group.turnedAway.handshake.add() }
         delegate?.refused(connection)
-    }
-
-    /// Closes the connections that deserve their places the least. Several if there are many, since all have to be looked at. False: the newcomer
-    /// has been closed instead.
-    func makeRoom(for newcomer: Int32) -> Bool {
-        let open = connections.compactMap { $0 }
-        let address = Socket.peerAddress(newcomer)
-        let leaving = Occupant.leaving(
-            open.map(\.occupant), forOneOf: group.hosts.connections(of: address) + 1, countMax: min(64, max(1, limits.connectionsMax / 64)),
-            patience: limits.silenceMax, now: loop.now)
-        for position in leaving { disconnect(open[position], .heldMost(.connections)) }
-        guard leaving.isEmpty else { return true }
-        CEtcdSystem.close(newcomer)
-        group.turnedAway.add(.heldMost(.connections))
-        delegate?.refused(RefusedConnection.withoutPlace(address?.description ?? ""))
-        return false
-    }
-
-    /// Until it ends, the connection of a stream keeps its place whoever comes, and does not count among those of its host.
-    package func reservePlace(of stream: StreamHandle) {
-        guard let connection = self.stream(stream)?.connection, !connection.isReserved else { return }
-        connection.isReserved = true
-        group.hosts.leave(connection.host)
-    }
-
-    /// Frees what is scarce.
-    @inline(__always)
-    func relieve() {
-        if openStreams > limits.bound(of: .streams) { relieve(.streams) }
-        if unreadBytes > limits.bound(of: .unreadBytes) || unfinishedBytes > limits.bound(of: .unfinishedBytes)
-            || rememberedBytes > limits.bound(of: .keptBytes)
-        {
-            relieveBytes()
-        } else {
-            patienceEnd = nil
-        }
-    }
-
-    private func relieveBytes() {
-        guard !bearsShortage() else { return }
-        relieveAtOnce()
-        returnFreedMemory()
-        if unreadBytes > limits.bound(of: .unreadBytes) { relieve(.unreadBytes) }
-        if unfinishedBytes > limits.bound(of: .unfinishedBytes) { relieve(.unfinishedBytes) }
-        if rememberedBytes > limits.bound(of: .keptBytes) { relieve(.keptBytes) }
-    }
-
-    /// The connection that `HostShare` finds is closed, here or by the server that has it. One a turn, until it is enough.
-    private func relieve(_ supply: SharedSupply) {
-        switch group.relieve(supply, bound: limits.bound(of: supply), with: hostShares(of: supply), from: seat, now: loop.now) {
-        case .wake(let others):
-            for other in others { other.arrivals.waker.wake() }
-            return
-        case .close(let host):
-            let ofHost = connections.compactMap { $0 }.filter { ObjectIdentifier($0.host) == host }
-            if let largest = ofHost.max(by: { $0.blame(for: supply) < $1.blame(for: supply) }) { disconnect(largest, .heldMost(supply)) }
-        }
-        publish()
-        loop.waker.wake()
-    }
-
-    private func hostShares(of supply: SharedSupply) -> [HostShare] {
-        var shares: [ObjectIdentifier: HostShare] = [:]
-        for connection in connections {
-            guard let connection, case let held = connection.held(of: supply), held > 0 else { continue }
-            let host = ObjectIdentifier(connection.host)
-            var share = shares[host] ?? HostShare(host: host, held: 0, largest: 0)
-            share.held += held
-            share.largest = max(share.largest, held)
-            shares[host] = share
-        }
-        return Array(shares.values)
     }
 
     // MARK: Time
@@ -235,10 +170,10 @@ extension HTTPServer {
         }
     }
 
-    /// The client may not send more of this request until earlier requests have arrived, and those are making progress.
+    /// The client may not send more of this request until there is memory, or until earlier requests have arrived that are making progress.
     private func isQueuedBehindUpload(_ stream: ServerStream) -> Bool {
         guard stream.reservation == .wanted, let connection = stream.connection else { return false }
-        return nextSweep < connection.reservationAdvancedAt + limits.requestTimeout
+        return connection.waits.contains(.receiving) || nextSweep < connection.reservationAdvancedAt + limits.requestTimeout
     }
 
     /// Nil: the client owes nothing.

@@ -66,6 +66,8 @@ package final class HTTPServer: TurnHandler, TimerHandler {
         @inline(__always) _read { yield unsafe uncheckedFreeStreams }
         @inline(__always) _modify { yield unsafe &uncheckedFreeStreams }
     }
+    /// Free slots whose stream has been deallocated. The generation continues, so that old handles stay invalid.
+    private var releasedStreams: [StreamHandle] = []
     /// Calls of all connections that wait for their turn.
     var waitingCalls = 0
     /// Stands for the client whose gRPC call the service is being given: two calls with the same number have the same `clientAddress` and
@@ -77,7 +79,7 @@ package final class HTTPServer: TurnHandler, TimerHandler {
     private var freeConnections: [Int] = []
     /// Open connections.
     package private(set) var connectionCount = 0
-    package var streamCount: Int { streams.count - freeStreams.count }
+    package var streamCount: Int { streams.count - freeStreams.count - releasedStreams.count }
     private var acceptors: [Acceptor] = []
 
     let group: ServerGroup
@@ -97,10 +99,30 @@ package final class HTTPServer: TurnHandler, TimerHandler {
     var awaitedBytes = 0
     /// Bytes that are remembered of open calls.
     var keptBytes = 0
-    /// Nil while no bound on bytes is passed (`bearsShortage`).
-    var patienceEnd: Instant?
-    /// `returnFreedMemory` does nothing before.
-    var nextMemoryReturn = Instant(nanoseconds: 0)
+    let sharedOutput: SharedOutput = .init()
+    /// Nil without a `HTTPLimits.budget`.
+    let backpressure: Backpressure?
+    /// The memory use is measured again after so much activity, or at that time.
+    var bytesUntilMeasurement: Int = 0
+    var nextMeasurement: Instant
+    /// The last measurement was above `MemoryBudget.backpressureBytes`.
+    var isMemoryShort: Bool = false
+    /// Memory is short, or so many requests are open that it soon would be. Connections with many open calls are then not read.
+    var throttlesReading: Bool = false
+    /// The open streams that are streaming calls.
+    var streamingCalls: Int = 0
+    /// `hasTooMuchUnread` at the end of the last turn. Another turn follows when it changes.
+    package internal(set) var holdsAnswersBack: Bool {
+        @inline(__always) get { unsafe uncheckedHoldsAnswersBack }
+        @inline(__always) set { unsafe uncheckedHoldsAnswersBack = newValue }
+    }
+    @exclusivity(unchecked) private var uncheckedHoldsAnswersBack: Bool = false
+    /// The `requestWindowBytes` that the clients have been told.
+    var announcedWindowBytes: Int
+    var nextReview: Instant = .init(nanoseconds: .min)
+    var reviewTimer: TimerID = .none
+    /// The connections in `HTTPLimits.spareConnections`, oldest first.
+    var inSparePlaces: [Connection] = []
     /// The turn produced calls.
     var didCall = false
     var date = DateText()
@@ -131,6 +153,9 @@ package final class HTTPServer: TurnHandler, TimerHandler {
         self.tracer = tracer
         isFollowing = tracer != nil || self.calls.isTiming
         self.limits = limits
+        backpressure = limits.budget.map(Backpressure.init)
+        nextMeasurement = limits.budget == nil ? .distantFuture : loop.now
+        announcedWindowBytes = Int(limits.streamWindowBytes)
         self.grpc = grpc
         self.http = http
         self.uploads = uploads
@@ -208,33 +233,33 @@ package final class HTTPServer: TurnHandler, TimerHandler {
         acceptors.append(try Acceptor(listener, traffic, self, seats: [seat] + others))
     }
 
-    /// There is a place for another connection, whichever server of the group gets it.
-    var hasRoom: Bool { group.connections.load(ordering: .relaxed) < limits.connectionsMax }
-
     /// Takes over an accepted, non-blocking socket. `layer` is what its bytes pass through.
     package func adopt(_ descriptor: Int32, layer: (any ByteStreamLayer)? = nil) {
         assert(loop.isOwnedByThisThread)
-        guard hasRoom || makeRoom(for: descriptor) else { return }
+        guard let place = findPlace(for: descriptor) else { return }
         assign(to: seat)
-        take(descriptor, layer: layer, .all)
+        take(descriptor, layer: layer, .all, place)
     }
 
     /// Counts a connection that is about to be handed to the server of `seat`.
     func assign(to seat: ServerSeat) {
         seat.connections.wrappingAdd(1, ordering: .relaxed)
         group.connections.wrappingAdd(1, ordering: .relaxed)
+        ClientSockets.add(1)
+        noteActivity(4 * Connection.bytesEach)
     }
 
     private func unassign() {
         seat.connections.wrappingSubtract(1, ordering: .relaxed)
         group.connections.wrappingSubtract(1, ordering: .relaxed)
+        ClientSockets.add(-1)
     }
 
     /// Serves a connection that has been assigned to this server.
-    func take(_ arrival: Arrival) {
+    func take(_ arrival: Arrival, _ place: Place = .ordinary) {
         do throws(SystemError) {
             let layer = try arrival.listener.layer(over: arrival.descriptor, on: loop)
-            take(arrival.descriptor, layer: layer, arrival.traffic)
+            take(arrival.descriptor, layer: layer, arrival.traffic, place)
         } catch {
             noteRefused(RefusedConnection(address: Socket.peerAddress(arrival.descriptor)?.description ?? "", reason: "\(error)"))
             unassign()
@@ -242,7 +267,7 @@ package final class HTTPServer: TurnHandler, TimerHandler {
         }
     }
 
-    private func take(_ descriptor: Int32, layer: (any ByteStreamLayer)?, _ traffic: Traffic) {
+    private func take(_ descriptor: Int32, layer: (any ByteStreamLayer)?, _ traffic: Traffic, _ place: Place) {
         guard !isDraining else {
             unassign()
             CEtcdSystem.close(descriptor)
@@ -257,6 +282,8 @@ package final class HTTPServer: TurnHandler, TimerHandler {
         lastConnectionNumber += 1
         connections[slot] = connection
         connectionCount += 1
+        if place == .spare { inSparePlaces.append(connection) }
+        announceRequestWindow()
         if sweepTimer == .none { sweepTimer = loop.schedule(nextSweep, self, tag: Self.sweepTag) }
         if !connection.start() { connection.close() }
     }
@@ -311,16 +338,15 @@ package final class HTTPServer: TurnHandler, TimerHandler {
     // MARK: Streams
 
     /// No more streams for now.
-    var isFull: Bool { openStreams >= limits.streamsMax }
+    var isFull: Bool { backpressure == nil && openStreams >= limits.streamsMax }
 
     func acquire(_ connection: Connection, id: Int32) -> ServerStream? {
         let stream: ServerStream
         if let slot = freeStreams.popLast() {
             stream = streams[Int(slot)]
         } else {
-            guard streams.count < StreamHandle.slotsMax else { return nil }
-            stream = ServerStream(slot: streams.count)
-            streams.append(stream)
+            guard let allocated = allocateStream() else { return nil }
+            stream = allocated
         }
         stream.kind = .head
         stream.connection = connection
@@ -328,6 +354,30 @@ package final class HTTPServer: TurnHandler, TimerHandler {
         connection.openStreams += 1
         return stream
     }
+
+    private func allocateStream() -> ServerStream? {
+        noteActivity(ServerStream.bytesEach)
+        if let released = releasedStreams.popLast() {
+            streams[released.slot] = ServerStream(slot: released.slot, generation: released.generation)
+            return streams[released.slot]
+        }
+        guard streams.count < StreamHandle.slotsMax else { return nil }
+        streams.append(ServerStream(slot: streams.count))
+        return streams.last
+    }
+
+    /// Deallocates the streams that a burst of requests has left behind. One free stream stands for all of them in the table.
+    func releaseFreeStreams() {
+        guard freeStreams.count > Self.freeStreamsKept else { return }
+        let placeholder: ServerStream = .init(slot: 0, generation: 0)
+        for slot in freeStreams.dropFirst(Self.freeStreamsKept) {
+            releasedStreams.append(streams[Int(slot)].handle)
+            streams[Int(slot)] = placeholder
+        }
+        freeStreams.removeLast(freeStreams.count - Self.freeStreamsKept)
+    }
+
+    private static var freeStreamsKept: Int { 1024 }
 
     /// The call a handle names; nil when it is over or was never.
     func stream(_ handle: StreamHandle) -> ServerStream? {
@@ -355,6 +405,7 @@ package final class HTTPServer: TurnHandler, TimerHandler {
         if waitingCalls > 0 { stream.connection?.needsFlush() }
         stream.connection?.openStreams -= 1
         stream.recycle()
+        countCharged(stream)
         freeStreams.append(Int32(stream.slot))
     }
 
@@ -369,9 +420,12 @@ package final class HTTPServer: TurnHandler, TimerHandler {
         if piece.prefixed, stream.usesGzip { piece = compressed(piece) }
         if connection.isBehind { piece.separate() }
         let count = piece.count
+        if count >= SharedOutput.pieceBytesMin, let part = piece.longPart { piece.charge = sharedOutput.charge(part.block) }
         stream.queue.append(piece)
         connection.queuedBytes += count
         queued += count
+        countCharged(stream)
+        noteActivity(count)
         if stream.queuedBytes > limits.streamHighWater { stream.overHighWater = true }
     }
 
@@ -405,6 +459,14 @@ package final class HTTPServer: TurnHandler, TimerHandler {
     func discount(_ stream: ServerStream, _ count: Int) {
         stream.connection?.queuedBytes -= count
         queued -= count
+        countCharged(stream)
+    }
+
+    @inline(__always)
+    private func countCharged(_ stream: ServerStream) {
+        guard stream.chargedBytes != stream.queue.chargedBytes else { return }
+        sharedOutput.addQueued(stream.queue.chargedBytes - stream.chargedBytes)
+        stream.chargedBytes = stream.queue.chargedBytes
     }
 
     // MARK: Drain
@@ -429,6 +491,9 @@ package final class HTTPServer: TurnHandler, TimerHandler {
         acceptors.removeAll()
         for connection in connections { connection?.close() }
         loop.cancel(sweepTimer)
+        loop.cancel(reviewTimer)
+        backpressure?.removeAll()
+        inSparePlaces = []
         loop.removeTurnHandler(self)
         if let flusher { loop.removeTurnHandler(flusher) }
         flusher = nil
@@ -443,9 +508,10 @@ package final class HTTPServer: TurnHandler, TimerHandler {
     package func timerFired(_ tag: UInt64, now: Instant) {
         switch tag {
         case Self.drainTag: for connection in connections { connection?.close() }
-        case Self.patienceTag: break
+        case Self.reviewTag: reviewTimer = .none
         case Self.sweepTag:
             sweep()
+            announceRequestWindow(mayGrow: true)
             sweepTimer = connectionCount > 0 ? loop.schedule(nextSweep, self, tag: Self.sweepTag) : .none
         default: deadlinePassed(StreamHandle(rawValue: tag))
         }

@@ -7,6 +7,8 @@ struct Outgoing {
     var prefixed: Bool
     /// Prefix included.
     var count: Int
+    /// Set if the piece is long. The server then counts its block instead of `count`.
+    var charge: SharedOutput.Charge?
 
     init(head: Bytes, shared: Bytes?, prefixed: Bool) {
         self.head = head
@@ -22,6 +24,12 @@ struct Outgoing {
     }
 
     private static let partMin = 8
+
+    /// The part that has nearly all of a long piece. Nil if both parts are long.
+    var longPart: Bytes? {
+        guard let shared, shared.count > head.count else { return count - head.count < SharedOutput.pieceBytesMin ? head : nil }
+        return head.count < SharedOutput.pieceBytesMin ? shared : nil
+    }
 
     /// Appends the bytes from `start` on, at most `limit`, and returns how many.
     func copy(from start: Int, upTo limit: Int, into out: inout ByteBuffer) -> Int {

@@ -7,8 +7,8 @@ package struct RefusedConnection: Sendable {
     package var isProbe: Bool { reason == "EOF" }
 
     /// `Occupant` gives it no place.
-    package static func withoutPlace(_ address: String) -> RefusedConnection {
-        let reason = "all connections are in use, and the client's host would have as many as any other: raise the limit of open files (ulimit -n)"
+    package static func withoutPlace(_ address: String, _ limit: ReachedLimit) -> RefusedConnection {
+        let reason = "the client's host would have as many connections as any other, and \(limit.text)"
         return RefusedConnection(address: address, reason: reason)
     }
 }

@@ -25,18 +25,22 @@ final class TurnedAwayCounts: Sendable {
 }
 
 extension ServerGroup {
+    private static let usedHelp: String = "Current use of a resource that clients share, as a count or in bytes."
+    private static let boundHelp: String = "Amount of a shared resource above which clients may be disconnected. The supply `memory` usually decides."
+
     /// `listener`: who comes in there, as a label. `limits` are those of all servers of the group.
     package func register(in registry: MetricsRegistry, listener: String, _ limits: HTTPLimits) {
         for supply in SharedSupply.allCases {
             let labels = [(name: "listener", value: listener), (name: "supply", value: supply.name)]
-            registry.sampled("etcd_swift_supply_used", help: "Current use of a resource that clients share, as a count or in bytes.", labels: labels)
-            { [self] in
-                Double(used(supply))
-            }
+            registry.sampled("etcd_swift_supply_used", help: Self.usedHelp, labels: labels) { [self] in Double(used(supply)) }
             registry.gauge(
-                "etcd_swift_supply_bound", help: "Limit of a shared resource. When it is exceeded, the client that uses the most is disconnected.",
-                labels: labels
-            ).set(Double(limits.bound(of: supply)))
+                "etcd_swift_supply_bound", help: Self.boundHelp, labels: labels
+            ).set(Double(limits.guaranteed(of: supply)))
+        }
+        if let budget = limits.budget {
+            let labels: [(name: String, value: String)] = [("listener", listener), ("supply", "memory")]
+            registry.sampled("etcd_swift_supply_used", help: Self.usedHelp, labels: labels) { Double(budget.measure()?.totalBytes ?? 0) }
+            registry.gauge("etcd_swift_supply_bound", help: Self.boundHelp, labels: labels).set(Double(budget.disconnectionBytes))
         }
         for (reason, count) in turnedAway.all {
             registry.sampled(

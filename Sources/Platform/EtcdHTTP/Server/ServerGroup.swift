@@ -18,20 +18,31 @@ package final class ServerGroup: Sendable {
     let awaitedBytes = Atomic(0)
     /// Bytes that are remembered of open calls.
     let keptBytes = Atomic(0)
+    /// TLS connections that have brought no request yet.
+    let handshakes: Atomic<Int> = .init(0)
     let hosts = ConnectionHosts()
     let turnedAway = TurnedAwayCounts()
-    private let shortages = Shortages()
+    private let seatCount: Atomic<Int> = .init(0)
     private let seats = Mutex<[ServerSeat]>([])
 
     package init() {}
 
-    func add(_ seat: ServerSeat) { seats.withLock { $0.append(seat) } }
+    var serverCount: Int { max(1, seatCount.load(ordering: .relaxed)) }
 
-    func remove(_ seat: ServerSeat) { seats.withLock { $0.removeAll { $0 === seat } } }
+    func add(_ seat: ServerSeat) {
+        seats.withLock { $0.append(seat) }
+        seatCount.wrappingAdd(1, ordering: .relaxed)
+    }
 
-    /// `shares`: what the hosts of the clients of `seat` hold.
-    func relieve(_ supply: SharedSupply, bound: Int, with shares: [HostShare], from seat: ServerSeat, now: Instant) -> Shortages.Decision {
-        shortages.report(shares, of: supply, bound: bound, from: seat, among: seats.withLock { $0 }, now: now)
+    func remove(_ seat: ServerSeat) {
+        seats.withLock { seats in
+            seats.removeAll { $0 === seat }
+            seatCount.store(seats.count, ordering: .relaxed)
+        }
+    }
+
+    func wakeServers(besides own: ServerSeat) {
+        for seat in seats.withLock({ $0 }) where seat !== own { seat.arrivals.waker.wake() }
     }
 
     func used(_ supply: SharedSupply) -> Int {

@@ -25,7 +25,7 @@ final class ServerStream {
     enum Reservation: UInt8 { case none, wanted, made }
 
     let slot: Int
-    var generation: UInt64 = 1
+    var generation: UInt64
     var kind = Kind.free
     var method: UInt8 = 0
     var connection: Connection?
@@ -63,6 +63,12 @@ final class ServerStream {
     var reservation = Reservation.none
     /// What is still to come of the message whose memory is reserved.
     var awaitedBytes = 0
+    /// The size of the message whose memory is reserved.
+    var reservedBytes: Int = 0
+    /// The long message that the service has, as `Backpressure` counts it.
+    var longCall: Backpressure.LongCall?
+    /// The part of `queue.chargedBytes` that the server has counted.
+    var chargedBytes: Int = 0
     /// What is remembered of the call beside `pending`. Counted in the server's `keptBytes`.
     var keptBytes = 0
     /// A complete unary message (with its prefix) that still lies in the connection's read buffer.
@@ -116,7 +122,13 @@ final class ServerStream {
     /// The answer that comes in parts, if it is compressed.
     var gzip: GzipMessage?
 
-    init(slot: Int) { self.slot = slot }
+    init(slot: Int, generation: UInt64 = 1) {
+        self.slot = slot
+        self.generation = generation
+    }
+
+    /// About what an open stream costs, with its head and its entries in the tables of the server and the service.
+    static let bytesEach: Int = 1 << 10
 
     var handle: StreamHandle { StreamHandle(slot: slot, generation: generation) }
     /// A service has been called for it.

@@ -1,7 +1,7 @@
 /// What all connections behind one listener draw on together.
 ///
 /// One rule holds for each: when little is left, the client that holds the most loses a connection, and the next one, until there is enough again. A
-/// client that comes later is not refused for what others hold. `HostShare` says which connection that is. `Occupant` has the rules for
+/// client that comes later is not refused for what others hold. `Holder` says which connection that is. `Occupant` has the rules for
 /// connections themselves, and their one exception.
 package enum SharedSupply: Int, CaseIterable, Sendable {
     /// Open connections. Each costs a descriptor.
@@ -40,8 +40,11 @@ package struct DisconnectedClient: Sendable {
     package var reason: Reason
     /// Bytes, streams, or connections of its host.
     package var held: Int
+    /// Nil if the client would have been disconnected whatever others hold.
+    package var limit: ReachedLimit?
 
-    package init(address: String, reason: Reason, held: Int) {
+    package init(address: String, reason: Reason, held: Int, limit: ReachedLimit? = nil) {
+        self.limit = limit
         self.address = address
         self.reason = reason
         self.held = held

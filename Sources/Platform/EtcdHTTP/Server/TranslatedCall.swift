@@ -39,7 +39,7 @@ package struct TranslatedCall {
     /// Hands it a unary call.
     package func serve(_ message: RawSpan) {
         guard let connection = stream.connection else { return }
-        server.keepLong(stream, message.byteCount)
+        server.keepMessage(stream, message.byteCount)
         server.willServe(stream, on: connection)
         stream.isServed = true
         connection.pacing.begin()

@@ -26,10 +26,11 @@ package struct TurnedAwayLog {
     package mutating func note(_ client: DisconnectedClient, now: Instant) {
         let words = client.words
         guard let leftOut = admit(words.message, now) else { return }
+        let reason: String = client.limit.map { "\(words.reason); \($0.text)" } ?? words.reason
         logger.warn(
             words.message,
             [
-                "remote-addr": .string(client.address), words.held: .int(client.held), "reason": .string(words.reason),
+                "remote-addr": .string(client.address), words.held: .int(client.held), "reason": .string(reason),
                 "further-ones-not-logged": .int(leftOut),
             ])
     }
@@ -48,28 +49,27 @@ extension DisconnectedClient {
         case .heldMost(.unreadBytes):
             (
                 "disconnected a client that does not read its answers", "unread-bytes",
-                "the shared limit on unread responses was exceeded, and this client or its host had the most"
+                "too many responses were unread, and this client was stalled, or it or its host had the most"
             )
         case .heldMost(.unfinishedBytes):
             (
                 "disconnected a client that does not complete its requests", "unfinished-bytes",
-                "the shared limit on incomplete requests was exceeded, and this client or its host had the most"
+                "too many requests were incomplete, and this client was stalled, or it or its host had the most"
             )
         case .heldMost(.streams):
             (
                 "disconnected a client with very many open requests", "open-requests",
-                "the shared limit on open requests was exceeded, and this client or its host had the most"
+                "too many requests were open, and this client or its host had the most"
             )
         case .heldMost(.keptBytes):
             (
                 "disconnected a client whose open requests take much memory", "kept-bytes",
-                "the shared memory limit for open requests was exceeded, and this client or its host used the most"
+                "open requests took too much memory, and this client or its host used the most"
             )
         case .heldMost(.connections):
             (
                 "disconnected a client to make room for another", "connections-of-its-host",
-                "no connection was left (ulimit -n): connections without requests are closed first, then connections from the host that has the "
-                    + "most"
+                "connections without requests are closed first, then connections from the host that has the most"
             )
         }
     }

@@ -3,9 +3,11 @@ import EtcdBase
 /// The limits that a container or a unit of systemd sets for this process, in both versions of control groups (cgroups(7)).
 ///
 /// The limit of each ancestor holds too, so that the lowest one counts.
-struct ControlGroup {
+package struct ControlGroup {
     /// Returns the text of a file; nil if it cannot be read.
     let read: (String) -> String?
+
+    package init(read: @escaping (String) -> String?) { self.read = read }
 
     static var ofProcess: ControlGroup { ControlGroup(read: Files.systemText) }
 
@@ -18,10 +20,24 @@ struct ControlGroup {
             }
             // Version 1 also tells the limit of ancestors that a container cannot see.
             let statistics = "\(directory)/memory.stat"
-            let line = read(statistics)?.split(separator: "\n").first { $0.hasPrefix("hierarchical_memory_limit ") }
-            if let bytes = line?.split(separator: " ").last.flatMap({ Int($0) }), bytes > 0 { limits.append((bytes, statistics)) }
+            if let bytes = statistic("hierarchical_memory_limit", in: statistics), bytes > 0 { limits.append((bytes, statistics)) }
         }
         return limits.min { $0.bytes < $1.bytes }
+    }
+
+    /// Nil unless socket buffers count against a limit. Version 2 always charges them. Version 1 does so only if they have a limit of their own.
+    package var socketAccount: SocketAccount? {
+        guard let limitFile = memory?.file, let slash = limitFile.lastIndex(of: "/") else { return nil }
+        let directory: Substring = limitFile[..<slash]
+        if statistic("sock", in: "\(directory)/memory.stat") != nil { return .statistics(file: "\(directory)/memory.stat") }
+        let isLimited: Bool = number(in: "\(directory)/memory.kmem.tcp.limit_in_bytes").map { $0 < 1 << 60 } ?? false
+        return isLimited ? .counter(file: "\(directory)/memory.kmem.tcp.usage_in_bytes") : nil
+    }
+
+    func statistic(_ name: String, in file: String) -> Int? {
+        let start: String = name + " "
+        let line: Substring? = read(file)?.split(separator: "\n").first { $0.hasPrefix(start) }
+        return line?.split(separator: " ").last.flatMap { Int($0) }
     }
 
     /// The processors that the lowest quota is worth, rounded up.
@@ -34,7 +50,7 @@ struct ControlGroup {
     }
 
     /// Nil also for "max".
-    private func number(in file: String) -> Int? {
+    func number(in file: String) -> Int? {
         read(file)?.split(whereSeparator: \.isWhitespace).first.flatMap { Int($0) }.flatMap { $0 > 0 ? $0 : nil }
     }
 

@@ -29,11 +29,20 @@ package struct MemoryLimit: Sendable {
     /// The bound `ample`, or one `part`-th of the memory if that is less. `least`: what one request needs.
     package func bound(_ ample: Int, part: Int, atLeast least: Int = 0) -> Int { isAmple ? ample : min(ample, max(least, bytes / part)) }
 
-    /// For a minor use that has all bounds of a major one.
-    package func part(_ part: Int) -> MemoryLimit { isAmple ? self : MemoryLimit(bytes: bytes / part, source: source) }
-
-    /// Resident memory that no file stands behind, and that the system therefore cannot take back. Costs three system calls.
-    package static var usedBytes: Int { ProcessMetrics.privateBytes() }
+    /// For a refusal: names the limit, and the setting that raises it.
+    package var shortageText: String {
+        let isOfControlGroup: Bool = source.hasPrefix("/")
+        let isOfShell: Bool = source.contains("ulimit")
+        let remedy: String =
+            if isOfControlGroup {
+                "raise it (docker run --memory, a pod's limits.memory, or MemoryMax= of systemd) and restart"
+            } else if isOfShell {
+                "raise it and restart"
+            } else {
+                "use a machine with more memory"
+            }
+        return "most of the memory limit of \(bytes >> 20) MiB (\(source)) is in use: \(remedy)"
+    }
 
     // MARK: Sockets
 
@@ -47,9 +56,6 @@ package struct MemoryLimit: Sendable {
     }
 
     private var unsentBytesMax: Int { max(32 << 10, bytes / 8192) }
-
-    /// About what the kernel holds for a socket that takes nothing more, after `fit`.
-    package var fullSocketBytes: Int { isAmple ? 0 : unsentBytesMax + 128 << 10 }
 
     // MARK: The process
 

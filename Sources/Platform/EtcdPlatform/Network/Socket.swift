@@ -29,6 +29,15 @@ package enum Socket {
         unsafe _ = setsockopt(descriptor, level, name, &value, socklen_t(MemoryLayout<Int32>.size))
     }
 
+    /// The memory of the kernel's receive and send queues (SO_MEMINFO). Zero if the kernel does not report it.
+    package static func bufferedBytes(_ descriptor: Int32) -> Int {
+        let (option, received, queued): (Int32, Int, Int) = (55, 0, 5)
+        var counters: [UInt32] = .init(repeating: 0, count: 9)
+        var length: socklen_t = .init(4 * counters.count)
+        guard unsafe getsockopt(descriptor, SOL_SOCKET, option, &counters, &length) == 0 else { return 0 }
+        return Int(counters[received]) + Int(counters[queued])
+    }
+
     /// No delay, and the system's keep-alive every 30 s (limits.tsv, "TCP keepalive period").
     package static func tune(_ descriptor: Int32) {
         setOption(descriptor, Int32(IPPROTO_TCP), TCP_NODELAY, 1)

@@ -9,7 +9,7 @@ extension GRPCRelay {
     private static let takenBytesMax = 16 << 20
 
     /// A longer one that has to be held whole would cost its client the connection.
-    var heldBytesMax: Int { server.limits.keptBytesMax / 2 }
+    var heldBytesMax: Int { min(server.limits.keptBytesMax / 2, server.limits.guaranteed(of: .keptBytes)) }
 
     func passage(of call: ForwardedCall, length: Int) -> ForwardedCall.Passage {
         guard namespace == nil, let (stream, _) = client(of: call) else { return .whole }

@@ -45,12 +45,18 @@ final class Tunnel: ConnectorDelegate, TimerHandler {
         host = server.hosts.join(peer)
         began = server.loop.now
         lastByteAt = began
-        client = TunnelEnd(descriptor, self, server.loop)
+        client = TunnelEnd(descriptor, self, server.loop, server.memory)
     }
 
     /// Before the first answer, a tunnel is not treated as being served. Otherwise an incomplete request would outrank a client that has only just
     /// connected.
     var occupant: Occupant { Occupant(connections: host.connections, hasAsked: hasAnswer, isServed: hasAnswer && awaitsMember, since: lastByteAt) }
+
+    /// `withSocketBuffers` costs two system calls.
+    func heldBytes(withSocketBuffers: Bool) -> Int {
+        let ends: [TunnelEnd] = [client, member].compactMap { $0 }
+        return ends.reduce(0) { $0 + $1.pendingBytes + (withSocketBuffers ? Socket.bufferedBytes($1.descriptor) : 0) }
+    }
 
     /// The client has sent nothing yet, though it speaks first in all protocols of etcd, or one side takes nothing of what waits for it.
     func isOverdue(_ limits: HTTPLimits) -> Bool {
@@ -138,7 +144,7 @@ final class Tunnel: ConnectorDelegate, TimerHandler {
             if attempt.connector === connector { break }
         }
         stopConnecting()
-        member = TunnelEnd(stream.detach(), self, server.loop)
+        member = TunnelEnd(stream.detach(), self, server.loop, server.memory)
         settle()
     }
 
@@ -169,7 +175,8 @@ final class Tunnel: ConnectorDelegate, TimerHandler {
 
     /// False when one of the connections is broken.
     private func read(_ end: TunnelEnd, _ other: TunnelEnd, isClosed: Bool) -> Bool {
-        switch unsafe Socket.read(end.descriptor, into: server.buffer) {
+        let buffer: UnsafeMutableRawBufferPointer = unsafe .init(rebasing: server.buffer.prefix(server.memory.readBytesMax))
+        switch unsafe Socket.read(end.descriptor, into: buffer) {
         case .wouldBlock: return true
         case .ended:
             end.hasEnded = true
@@ -177,6 +184,7 @@ final class Tunnel: ConnectorDelegate, TimerHandler {
             return !isClosed || end.isShut
         case .bytes(let count):
             lastByteAt = server.loop.now
+            server.noteRead(bytes: count)
             awaitsMember = end === client
             if !awaitsMember { bytesFromMember += UInt64(count) }
             if awaitsMember { hasSpoken = true } else if hasSpoken { hasAnswer = true }

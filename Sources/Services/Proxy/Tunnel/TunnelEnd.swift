@@ -8,6 +8,7 @@ final class TunnelEnd: EventHandler {
     let descriptor: Int32
     private unowned let tunnel: Tunnel
     private let loop: EventLoop
+    private let memory: TunnelMemory
     private var registration = EventLoop.Registration.none
     private var interest = Readiness()
 
@@ -23,16 +24,19 @@ final class TunnelEnd: EventHandler {
     private(set) var isShut = false
     private var isClosed = false
 
-    init(_ descriptor: Int32, _ tunnel: Tunnel, _ loop: EventLoop) {
+    init(_ descriptor: Int32, _ tunnel: Tunnel, _ loop: EventLoop, _ memory: TunnelMemory) {
+        self.memory = memory
         self.descriptor = descriptor
         self.tunnel = tunnel
         self.loop = loop
         MemoryLimit.ofProcess.fit(socket: descriptor)
+        ClientSockets.add(1)
     }
 
     func ready(_ readiness: Readiness) { tunnel.ready(self, readiness) }
 
     var hasPending: Bool { written < pending.count }
+    var pendingBytes: Int { pending.count }
     /// Both directions are over.
     var isDone: Bool { hasEnded && isShut }
 
@@ -66,6 +70,7 @@ final class TunnelEnd: EventHandler {
             case .bytes(let count): position += count
             case .wouldBlock:
                 pending.append(bytes._extracting(unchecked: position, count: bytes.byteCount - position))
+                memory.pendingBytes += bytes.byteCount - position
                 blockedSince = loop.now
             case .ended: return false
             }
@@ -86,9 +91,14 @@ final class TunnelEnd: EventHandler {
         }
         blockedSince = nil
         // A connection that is idle again needs no memory.
+        dropPending()
+        return true
+    }
+
+    private func dropPending() {
+        memory.pendingBytes -= pending.count
         pending = ByteBuffer()
         written = 0
-        return true
     }
 
     /// Tells this side that no more comes.
@@ -102,6 +112,8 @@ final class TunnelEnd: EventHandler {
     func close(isBroken: Bool) {
         guard !isClosed else { return }
         isClosed = true
+        dropPending()
+        ClientSockets.add(-1)
         loop.unregister(registration, descriptor)
         if isBroken { Socket.breakOff(descriptor) } else { CEtcdSystem.close(descriptor) }
     }

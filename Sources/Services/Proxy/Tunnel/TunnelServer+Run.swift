@@ -16,8 +16,7 @@ extension TunnelServer {
             // Each client costs two descriptors.
             var descriptors = try Listeners.descriptors()
             MemoryLimit.adopt(logger)
-            // The kernel's buffers of both sockets may be full.
-            let tunnelsMax = MemoryLimit.ofProcess.bound(descriptors.take(part: 2), part: 512 << 10, atLeast: 64)
+            let tunnelsMax = descriptors.take(part: 2)
             let members: TunnelMembers = try TunnelMembers(settings.members, loop, own, logger: logger)
             let server = TunnelServer(
                 loop, listeners, settings.targets, members, own, retryDelay: settings.retryDelay, tunnelsMax: tunnelsMax, logger: logger)

@@ -37,6 +37,8 @@ final class TunnelServer: EventHandler, TimerHandler {
     private var turnedAway: TurnedAwayLog
     private let limits = HTTPLimits()
     let hosts = ConnectionHosts()
+    let memory: TunnelMemory = .init()
+    private var isReliefDue: Bool = false
     private var tunnels: [ObjectIdentifier: Tunnel] = [:]
     private var probes: [ServiceRecord: TunnelProbe] = [:]
     private var silent: Set<ServiceRecord> = []
@@ -44,7 +46,7 @@ final class TunnelServer: EventHandler, TimerHandler {
     /// Nil while the gateway takes connections.
     private var drainsUntil: Instant?
 
-    private enum Timer: UInt64 { case probe, accept, drain }
+    private enum Timer: UInt64 { case probe, accept, drain, relief }
 
     init(
         _ loop: EventLoop, _ listeners: [Listener], _ targets: [ServiceRecord], _ members: TunnelMembers, _ own: OwnAddresses, retryDelay: Interval,
@@ -88,7 +90,9 @@ final class TunnelServer: EventHandler, TimerHandler {
             accepting: for _ in 0..<min(64, max(1, tunnelsMax / 8)) {
                 switch listener.accept() {
                 case .connection(let descriptor):
-                    guard tunnels.count < tunnelsMax || makeRoom(for: descriptor) else { break accepting }
+                    if let limit = reachedLimit(), !makeRoom(for: descriptor, limit) { break accepting }
+                    memory.freedPlaces = max(0, memory.freedPlaces - 1)
+                    memory.noteActivity(now: loop.now)
                     let tunnel = Tunnel(descriptor, self)
                     tunnels[ObjectIdentifier(tunnel)] = tunnel
                     tunnel.tryNext()
@@ -99,23 +103,45 @@ final class TunnelServer: EventHandler, TimerHandler {
         }
     }
 
+    private func reachedLimit() -> ReachedLimit? {
+        guard tunnels.count < tunnelsMax else { return .descriptors }
+        return memory.hasRoom(besides: tunnels.count, now: loop.now) ? nil : .memory(memory.limit)
+    }
+
     /// False: the newcomer has been closed instead.
-    private func makeRoom(for newcomer: Int32) -> Bool {
+    private func makeRoom(for newcomer: Int32, _ limit: ReachedLimit) -> Bool {
         let open = Array(tunnels.values)
         let address = Socket.peerAddress(newcomer)
         let leaving = Occupant.leaving(
-            open.map(\.occupant), forOneOf: hosts.connections(of: address) + 1, countMax: min(64, max(1, tunnelsMax / 64)),
+            open.map(\.occupant), forOneOf: hosts.connections(of: address) + 1, countMax: min(64, max(1, tunnels.count / 64)),
             patience: limits.silenceMax, now: loop.now)
         for position in leaving {
             let tunnel = open[position]
-            let client = DisconnectedClient(address: tunnel.address, reason: .heldMost(.connections), held: tunnel.host.connections)
+            let client = DisconnectedClient(address: tunnel.address, reason: .heldMost(.connections), held: tunnel.host.connections, limit: limit)
             turnedAway.note(client, now: loop.now)
             tunnel.end(isBroken: false)
         }
+        if case .memory = limit { memory.freedPlaces = leaving.count }
         guard leaving.isEmpty else { return true }
         CEtcdSystem.close(newcomer)
-        turnedAway.note(RefusedConnection.withoutPlace(address?.description ?? ""), now: loop.now)
+        turnedAway.note(RefusedConnection.withoutPlace(address?.description ?? "", limit), now: loop.now)
         return false
+    }
+
+    /// Tunnels are closed after the read, because the one that is being read may be among them.
+    func noteRead(bytes: Int) {
+        guard memory.noteActivity(bytes: bytes, now: loop.now), memory.excessBytes > 0, !isReliefDue else { return }
+        isReliefDue = true
+        _ = loop.schedule(loop.now, self, tag: Timer.relief.rawValue)
+    }
+
+    private func relieve() {
+        isReliefDue = false
+        for (tunnel, held) in memory.tunnelsToClose(among: Array(tunnels.values)) {
+            let client: DisconnectedClient = .init(address: tunnel.address, reason: .heldMost(.unreadBytes), held: held, limit: .memory(memory.limit))
+            turnedAway.note(client, now: loop.now)
+            tunnel.end(isBroken: true)
+        }
     }
 
     /// No descriptor is left: further connections wait in the kernel.
@@ -204,6 +230,7 @@ final class TunnelServer: EventHandler, TimerHandler {
             _ = loop.schedule(now + pauseBetweenProbes, self, tag: tag)
         case .accept?:
             do throws(SystemError) { try accept() } catch { pause() }
+        case .relief?: relieve()
         case .drain?, nil: drain(now)
         }
     }

@@ -22,8 +22,8 @@ final class WatchRelay: TurnHandler, TimerHandler {
     /// Is told what the client of a stream has seen.
     private let saw: (StreamHandle, Int64) -> Void
 
-    /// What clients of all kinds may leave unread before watchers have to wait. Well below the bound at which the server disconnects clients.
-    private var unreadBytesMax: Int { server.limits.outputBytesMax / 3 }
+    /// The events that all watchers together get in one turn. While clients have too much unread, they get none, and catch up later.
+    private var turnBytesMax: Int { server.holdsAnswersBack ? 0 : server.limits.guaranteed(of: .unreadBytes) / 3 }
     private static let restlessInterval = Interval.milliseconds(20)
     private static let (restlessTag, positionTag): (UInt64, UInt64) = (0, 1)
 
@@ -84,12 +84,12 @@ final class WatchRelay: TurnHandler, TimerHandler {
     // MARK: - Turns
 
     func turn(now: Instant) {
-        watches.room = unreadBytesMax - server.unreadBytes
+        watches.room = turnBytesMax
         watches.proceed()
         if watches.isRestless { watches.tend(now) }
         carryOut()
         metrics.update(watches)
-        if watches.hasWork, watches.room > 0 { channel.loop.waker.wake() }
+        if watches.hasWork, !server.holdsAnswersBack { channel.loop.waker.wake() }
         guard watches.isRestless, !isTimerSet else { return }
         isTimerSet = true
         _ = channel.loop.schedule(now + Self.restlessInterval, self, tag: Self.restlessTag)

@@ -1,0 +1,24 @@
+import EtcdPlatform
+import Testing
+
+@Suite struct SocketAccountTests {
+    private func socketBytes(own: String, _ files: [String: String]) -> Int? {
+        let group = ControlGroup { $0 == "/proc/self/cgroup" ? own : files[String($0.dropFirst("/sys/fs/cgroup/".count))] }
+        return group.socketAccount?.bytes(group)
+    }
+
+    @Test func `version 2 charges the socket buffers to the group that has the limit`() {
+        let files = ["pod/memory.max": "1000000\n", "pod/memory.stat": "anon 1\nsock_throttled 7\nsock 8192\n", "pod/app/memory.stat": "sock 4096\n"]
+        #expect(socketBytes(own: "0::/pod/app\n", files) == 8192)
+    }
+
+    @Test func `version 1 charges them only if they have a limit of their own`() {
+        var files = [
+            "memory/a/memory.limit_in_bytes": "1000000\n", "memory/a/memory.kmem.tcp.usage_in_bytes": "4096\n",
+            "memory/a/memory.kmem.tcp.limit_in_bytes": "9223372036854771712\n",
+        ]
+        #expect(socketBytes(own: "4:memory:/a\n", files) == nil)
+        files["memory/a/memory.kmem.tcp.limit_in_bytes"] = "500000\n"
+        #expect(socketBytes(own: "4:memory:/a\n", files) == 4096)
+    }
+}

@@ -32,7 +32,7 @@ static void forbid_requested_core_dump(int number) {
     if (number == SIGQUIT) prctl(PR_SET_DUMPABLE, 0, 0, 0, 0);
 }
 
-void crash_stop_thread_if_crashed(void) {
+static void stop_thread_if_crashed(void) {
     int number = crash_signal;
     if (number == 0) return;
     sigset_t mask;
@@ -99,7 +99,7 @@ static void join_earlier_crash(int number, const ucontext_t *context) {
         own->signal = number;
         own->has_trace = true;
     }
-    crash_stop_thread_if_crashed();
+    stop_thread_if_crashed();
 }
 
 /// A sanitizer, or Swift's backtracer in a dynamically linked build, makes its own report.
@@ -131,7 +131,7 @@ static void handle_fatal_signal(int number, siginfo_t *received, void *context) 
 
 void stacks_report_crashes(const char *release) {
     report_prepare(release);
-    threads_begin_listing();
+    threads_begin_listing(stop_thread_if_crashed);
     for (int index = 0; index < FATAL_SIGNAL_COUNT; index++) {
         sigaction(fatal_signals[index], NULL, &previous_actions[fatal_signals[index]]);
         unwind_handle_signal(fatal_signals[index], handle_fatal_signal);

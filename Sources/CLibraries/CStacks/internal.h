@@ -42,7 +42,7 @@ typedef struct thread_record {
 extern _Atomic(thread_record *) threads_first;
 /// NULL on a thread that is not in the list.
 extern _Thread_local thread_record *threads_current;
-void threads_begin_listing(void);
+void threads_begin_listing(void (*may_stop)(void));
 void threads_ask_others(void);
 void threads_await_others(int milliseconds);
 bool threads_read_trace(thread_record *record, stacks_trace *trace);
@@ -61,7 +61,6 @@ void report_prepare(const char *release);
 void report_write(const siginfo_t *signal, const ucontext_t *context);
 
 // crash.c
-void crash_stop_thread_if_crashed(void);
 bool crash_has_other_handler(int number);
 
 // plain_hosts.c

@@ -18,6 +18,8 @@ enum { SIGNAL_STACK_BYTES = 128 << 10 };
 _Atomic(thread_record *) threads_first;
 _Thread_local thread_record *threads_current;
 static bool is_listing;
+/// The argument of `threads_begin_listing`.
+static void (*may_stop_thread)(void);
 
 static thread_record *claim_record(int id) {
     for (thread_record *record = threads_first; record; record = record->next) {
@@ -58,7 +60,7 @@ static void *run_listed_thread(void *allocated) {
     thread_start start = *(thread_start *)allocated;
     free(allocated);
     stack_t previous = join_list();
-    crash_stop_thread_if_crashed();
+    may_stop_thread();
     void *result = start.body(start.argument);
     leave_list(&previous);
     return result;
@@ -90,11 +92,13 @@ static void record_own_stack(int number, siginfo_t *signal, void *context) {
         unwind_stack(context, &own->trace);
         own->has_trace = true;
     }
-    crash_stop_thread_if_crashed();
+    may_stop_thread();
     errno = saved_errno;
 }
 
-void threads_begin_listing(void) {
+/// A thread calls `may_stop` when it starts, and after it has recorded its stack in a signal handler. That function need not return.
+void threads_begin_listing(void (*may_stop)(void)) {
+    may_stop_thread = may_stop;
     is_listing = true;
     join_list();
     unwind_handle_signal(SIGNAL_FOR_STACK, record_own_stack);
@@ -112,7 +116,7 @@ static void ask(thread_record *record) {
     tgkill(getpid(), record->id, SIGNAL_FOR_STACK);
 }
 
-/// After a crash, a thread that is asked for its stack also stops.
+/// Each thread that is asked for its stack also calls `may_stop_thread`.
 void threads_ask_others(void) {
     for (thread_record *record = threads_first; record; record = record->next) {
         if (is_other_thread(record) && record->signal == 0) ask(record);

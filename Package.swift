@@ -42,7 +42,7 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
     (5, "Etcd", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "EtcdClientCore"]),
     (5, "ConfdTemplates", ["EtcdBase", "EtcdPlatform", "GoRegexp", "OpenPGP", "CommandLine", "GoTemplate", "CEtcdOpenSSL", "CEtcdSystem"]),
     (5, "Metad", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Service", "CEtcdSystem", "CYAML"]),
-    (5, "Replica", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2"]),
+    (5, "StateMachine", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2"]),
     (5, "APIV2", ["EtcdBase", "EtcdWire", "EtcdHTTP", "Cluster", "Auth", "StoreV2"]),
     (5, "Doctor", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "EtcdClientCore"]),
     (5, "Discovery", ["EtcdBase", "EtcdWire", "EtcdPlatform", "CommandLine", "EtcdClientCore", "MemberFlags", "CEtcdSystem"]),
@@ -54,16 +54,12 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
             "ConfdTemplates", "CEtcdSystem",
         ]
     ),
-    (6, "Simulation", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "Replica", "Exploration"]),
-    (6, "Peer", ["EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdHTTP", "Cluster", "DataFiles", "Replica", "CEtcdSystem"]),
-    (
-        6, "MemberPages",
-        ["EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "EtcdHTTP", "CommandLine", "Cluster", "StoreV2", "Service", "Replica", "APIV2"]
-    ),
+    (6, "Replica", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "StateMachine"]),
     (
         6, "Offline",
         [
-            "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "CommandLine", "MVCC", "Cluster", "StoreV2", "DataFiles", "MemberFlags", "Replica",
+            "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "CommandLine", "MVCC", "Cluster", "StoreV2", "DataFiles", "MemberFlags",
+            "StateMachine",
             "Archives", "CEtcdSystem",
         ]
     ),
@@ -75,11 +71,18 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
         ]
     ),
     (
-        7, "Member",
+        7, "Simulation",
+        ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "StateMachine", "Replica", "Exploration"]
+    ),
+    (
+        7, "Peer",
+        ["EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdHTTP", "Cluster", "DataFiles", "StateMachine", "Replica", "CEtcdSystem"]
+    ),
+    (
+        7, "MemberPages",
         [
-            "EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdCoordination", "EtcdHTTP", "CommandLine", "MVCC", "Cluster", "Auth",
-            "StoreV2", "DataFiles", "Gateway", "MemberFlags", "Service", "Replica", "APIV2", "Discovery", "Peer", "MemberPages", "Console",
-            "Pods", "CEtcdSystem", "CStacks",
+            "EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "EtcdHTTP", "CommandLine", "Cluster", "StoreV2", "Service", "StateMachine", "Replica",
+            "APIV2",
         ]
     ),
     (
@@ -99,7 +102,8 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
     (
         7, "EtcdutlCommands",
         [
-            "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "CommandLine", "MVCC", "Cluster", "StoreV2", "DataFiles", "MemberFlags", "Replica",
+            "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "CommandLine", "MVCC", "Cluster", "StoreV2", "DataFiles", "MemberFlags",
+            "StateMachine",
             "Archives", "Kubernetes", "Offline", "CEtcdSystem",
         ]
     ),
@@ -113,7 +117,16 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
         ]
     ),
     (
-        8, "DiscoveryService",
+        8, "Member",
+        [
+            "EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdCoordination", "EtcdHTTP", "CommandLine", "MVCC", "Cluster", "Auth",
+            "StoreV2", "DataFiles", "Gateway", "MemberFlags", "Service", "StateMachine", "Replica", "APIV2", "Discovery", "Peer", "MemberPages",
+            "Console",
+            "Pods", "CEtcdSystem", "CStacks",
+        ]
+    ),
+    (
+        9, "DiscoveryService",
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "StoreV2", "EtcdClientCore", "MemberFlags", "Service", "APIV2",
             "Member", "CEtcdSystem",
@@ -123,7 +136,10 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
 
 // The folders of `Sources`, and the modules in each. Beside them are `CLibraries`, `Executables` and `Scripts`.
 let sourceFolders: [String: [String]] = [
-    "Core": ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "Replica", "Simulation", "Exploration"],
+    "Core": [
+        "EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "StateMachine", "Replica", "Simulation",
+        "Exploration",
+    ],
     "Platform": ["EtcdPlatform", "EtcdHTTP", "CommandLine", "Service", "Gateway"],
     "Client": ["EtcdCoordination", "EtcdClientCore", "Etcd"],
     "Member": ["MemberFlags", "DataFiles", "APIV2", "Discovery", "Pods", "Peer", "MemberPages", "Member"],
@@ -167,13 +183,19 @@ let tests: [(name: String, dependencies: [String])] = [
     ("ClusterTests", ["EtcdBase", "EtcdWire", "Storage", "Cluster"]),
     ("CoordinationTests", ["EtcdBase", "EtcdWire", "EtcdCoordination"]),
     ("StoreV2Tests", ["EtcdBase", "EtcdWire", "Storage", "StoreV2"]),
-    ("ReplicaTests", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "Replica", "TestSupport"]),
+    (
+        "ReplicaTests",
+        ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "StateMachine", "Replica", "TestSupport"]
+    ),
     ("PlatformTests", ["EtcdBase", "EtcdPlatform", "CEtcdSystem", "TestSupport"]),
     ("DataFilesTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "DataFiles", "CEtcdSystem", "TestSupport"]),
     ("HTTPTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CEtcdNGHTTP2", "CEtcdSystem", "TestSupport"]),
     (
         "PeerTests",
-        ["EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "EtcdHTTP", "Cluster", "DataFiles", "Replica", "Peer", "CEtcdSystem", "TestSupport"]
+        [
+            "EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "EtcdHTTP", "Cluster", "DataFiles", "StateMachine", "Replica", "Peer", "CEtcdSystem",
+            "TestSupport",
+        ]
     ),
     ("ClientTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "EtcdClientCore", "CEtcdSystem"]),
     ("EtcdTests", ["EtcdBase", "EtcdWire", "EtcdHTTP", "EtcdClientCore", "Etcd"]),
@@ -189,7 +211,7 @@ let tests: [(name: String, dependencies: [String])] = [
         "MemberTests",
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdHTTP", "CommandLine", "MVCC", "Cluster", "DataFiles", "MemberFlags",
-            "Service", "Replica", "Discovery", "Peer", "MemberPages", "Member", "CEtcdSystem", "TestSupport",
+            "Service", "StateMachine", "Replica", "Discovery", "Peer", "MemberPages", "Member", "CEtcdSystem", "TestSupport",
         ]
     ),
     (
@@ -202,14 +224,17 @@ let tests: [(name: String, dependencies: [String])] = [
     ),
     (
         "SimulationTests",
-        ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "StoreV2", "Replica", "Simulation", "Exploration", "TestSupport"]
+        [
+            "EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "StoreV2", "StateMachine", "Replica", "Simulation", "Exploration",
+            "TestSupport",
+        ]
     ),
     // Holds the code against the tables of Tests/Contract.
     (
         "ContractTests",
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdHTTP", "CommandLine", "MVCC", "Cluster", "Lease", "Gateway",
-            "MemberFlags", "Service", "Replica", "Peer", "MemberPages", "Member", "Proxy", "EtcdutlCommands", "EtcdctlCommands",
+            "MemberFlags", "Service", "StateMachine", "Replica", "Peer", "MemberPages", "Member", "Proxy", "EtcdutlCommands", "EtcdctlCommands",
         ]
     ),
     ("ProjectTests", []),

@@ -57,6 +57,12 @@ import Testing
         #expect(try !needed(by: module).contains(other))
     }
 
+    @Test(arguments: ["Offline", "EtcdutlCommands", "EtcdctlCommands"])
+    func `the offline tools replay a log without the replica`(module: String) throws {
+        let modules: Set<String> = try needed(by: module)
+        #expect(modules.contains("StateMachine"))
+        #expect(!modules.contains("Replica"))
+    }
     @Test func `the architecture shows each module in its layer`() throws {
         let text = try String(contentsOf: table.root.appending(path: "ARCHITECTURE.md"), encoding: .utf8)
         let picture = try #require(text.split(separator: "```").first { $0.contains("EtcdBase") && $0.contains("layer  ") })

@@ -3,6 +3,7 @@ import EtcdBase
 import Lease
 import MVCC
 import Raft
+import StateMachine
 import Storage
 
 /// An entry may have been applied in part, and no part can go on from there.

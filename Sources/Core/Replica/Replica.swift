@@ -4,6 +4,7 @@ import EtcdWire
 import Lease
 import MVCC
 import Raft
+import StateMachine
 import Storage
 
 /// The member without its I/O: it decides what becomes of requests, messages and time, and says what is to be done.

@@ -4,7 +4,7 @@ import DataFiles
 import EtcdBase
 import EtcdPlatform
 import Offline
-import Replica
+import StateMachine
 import Storage
 
 /// `etcdutl migrate`: makes a stopped member's data directory one of a Go etcd.

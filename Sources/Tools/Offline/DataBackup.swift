@@ -2,7 +2,7 @@ import Cluster
 import DataFiles
 import EtcdBase
 import EtcdPlatform
-import Replica
+import StateMachine
 import Storage
 import StoreV2
 

@@ -1,6 +1,6 @@
 import EtcdBase
 import EtcdWire
-import Replica
+import StateMachine
 import Storage
 import StoreV2
 

@@ -4,7 +4,7 @@ import DataFiles
 import EtcdBase
 import EtcdPlatform
 import EtcdWire
-import Replica
+import StateMachine
 import Storage
 import StoreV2
 

@@ -1,6 +1,7 @@
 import EtcdBase
 import EtcdWire
 import Raft
+import StateMachine
 import Testing
 
 @testable import Replica

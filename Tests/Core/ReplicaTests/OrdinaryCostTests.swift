@@ -2,6 +2,7 @@ import EtcdBase
 import EtcdWire
 import MVCC
 import Raft
+import StateMachine
 import Storage
 import Testing
 

@@ -2,6 +2,7 @@ import EtcdBase
 import EtcdWire
 import MVCC
 import Raft
+import StateMachine
 import Storage
 
 @testable import Replica
@@ -16,7 +17,7 @@ final class PartBench {
 
     init() throws {
         let backend = try Backend(.memory(MemoryDisk()))
-        state = try ReplicatedState(ReplicaConfiguration(), consuming: backend, after: nil, hashSeed: 1, now: Instant(nanoseconds: 0))
+        state = try ReplicatedState(ReplicatedState.Configuration(), consuming: backend, after: nil, hashSeed: 1, now: Instant(nanoseconds: 0))
     }
 
     static func put(_ key: String, _ value: String = "v") -> Etcdserverpb.PutRequest {

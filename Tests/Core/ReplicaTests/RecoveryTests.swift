@@ -1,6 +1,7 @@
 import Cluster
 import EtcdBase
 import Raft
+import StateMachine
 import Storage
 import Testing
 

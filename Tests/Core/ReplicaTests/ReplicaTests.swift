@@ -3,6 +3,7 @@ import EtcdBase
 import EtcdWire
 import Raft
 import Replica
+import StateMachine
 import Storage
 import TestSupport
 import Testing

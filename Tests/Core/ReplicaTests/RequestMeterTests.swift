@@ -1,6 +1,7 @@
 import EtcdBase
 import EtcdWire
 import Replica
+import StateMachine
 import Synchronization
 import Testing
 

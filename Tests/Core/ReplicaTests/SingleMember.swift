@@ -5,6 +5,7 @@ import Lease
 import MVCC
 import Raft
 import Replica
+import StateMachine
 import Storage
 
 /// One member without I/O: a log and a database in memory, whose writes become durable when the test says so.

@@ -7,7 +7,7 @@ import Storage
 import Testing
 
 @testable import Replica
-
+@testable import StateMachine
 private let noSpace = "etcdserver: mvcc: database space exceeded"
 private let kilobyte = String(repeating: "x", count: 1000)
 

@@ -4,6 +4,7 @@ import EtcdWire
 import MVCC
 import Raft
 import Replica
+import StateMachine
 import Storage
 
 /// Several replicas without I/O. The links between them deliver messages in order, or lose them.

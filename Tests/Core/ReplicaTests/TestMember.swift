@@ -4,6 +4,7 @@ import EtcdWire
 import MVCC
 import Raft
 import Replica
+import StateMachine
 import Storage
 
 /// One member of a `TestCluster`: its replica while it runs, and the content of its disks.

@@ -1,6 +1,7 @@
 import EtcdBase
 import EtcdWire
 import MVCC
+import StateMachine
 import Testing
 
 @testable import Replica

@@ -5,6 +5,7 @@ import EtcdWire
 import MVCC
 import MemberPages
 import Service
+import StateMachine
 import TestSupport
 import Testing
 

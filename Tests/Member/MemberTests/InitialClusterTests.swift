@@ -5,6 +5,7 @@ import EtcdPlatform
 import MemberFlags
 import Replica
 import Service
+import StateMachine
 import Storage
 import Testing
 

@@ -2,6 +2,7 @@ import EtcdBase
 import EtcdHTTP
 import EtcdPlatform
 import EtcdWire
+import StateMachine
 import TestSupport
 import Testing
 

@@ -21,7 +21,7 @@ SOURCES = {
     "Core/Storage/WAL/WALError.swift": OF_A_START,
     "Core/Cluster/Membership/FoundingCheck.swift": OF_A_START,
     "Core/Replica/State/Replica+Recovery.swift": OF_A_START,
-    "Core/Replica/State/FoundLog*.swift": OF_A_START,
+    "Core/StateMachine/Recovery/FoundLog*.swift": OF_A_START,
     "Core/Replica/Database/LostDatabaseReminder.swift": OF_A_START,
     "Core/Replica/Sites/SiteTracking+Greetings.swift": OF_A_START,
     "Tools/Doctor/Diagnosis*.swift": OF_DOCTOR,

@@ -2,6 +2,7 @@ import Cluster
 import EtcdBase
 import EtcdWire
 import Raft
+import StateMachine
 import Storage
 
 /// What is in progress about the cluster: membership changes, promotions and the cluster's version. Each is

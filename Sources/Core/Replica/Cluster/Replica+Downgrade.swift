@@ -4,6 +4,7 @@ import EtcdWire
 import Lease
 import MVCC
 import Raft
+import StateMachine
 import Storage
 
 /// Maintenance.Downgrade lowers the cluster's version by one minor release, so that members of that release can replace the present

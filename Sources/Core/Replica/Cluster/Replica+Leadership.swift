@@ -4,6 +4,7 @@ import EtcdWire
 import Lease
 import MVCC
 import Raft
+import StateMachine
 import Storage
 
 /// Which member leads, since when, and what this member has to do about it.

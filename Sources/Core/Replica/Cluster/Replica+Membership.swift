@@ -4,6 +4,7 @@ import EtcdWire
 import Lease
 import MVCC
 import Raft
+import StateMachine
 import Storage
 
 /// Configuration entries, as they come out of the log, and what this member says about itself.
@@ -97,22 +98,5 @@ extension Replica {
         request.path = path
         request.val = value
         proposals.add(encoded: request.encoded(), for: noClient(.memberList))
-    }
-}
-
-extension LoggedChange {
-    /// Nil if the change does not describe a member.
-    init?(_ single: ConfigurationChange.Single, context: Bytes) {
-        if single.kind == .removeMember {
-            self = .remove(single.member)
-            return
-        }
-        guard let description = try? MemberDescription(json: context.span) else { return nil }
-        switch single.kind {
-        case .addVoter: self = .addVoter(single.member, description)
-        case .addLearner: self = .addLearner(single.member, description)
-        case .updateMember: self = .update(single.member, description)
-        case .removeMember: return nil
-        }
     }
 }

@@ -4,6 +4,7 @@ import EtcdWire
 import Lease
 import MVCC
 import Raft
+import StateMachine
 import Storage
 
 /// etcdserverpb.Cluster. This member checks changes as far as it can, proposes them, and answers when they are applied.

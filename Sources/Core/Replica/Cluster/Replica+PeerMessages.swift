@@ -3,6 +3,7 @@ import EtcdBase
 import EtcdWire
 import MVCC
 import Raft
+import StateMachine
 import Storage
 import StoreV2
 

@@ -4,6 +4,7 @@ import EtcdWire
 import Lease
 import MVCC
 import Raft
+import StateMachine
 import Storage
 
 /// A learner becomes a voter when it is asked for and `mayPromote` agrees: the leader knows of it, its log has 90 % of the

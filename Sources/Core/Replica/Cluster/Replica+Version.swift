@@ -4,6 +4,7 @@ import EtcdWire
 import Lease
 import MVCC
 import Raft
+import StateMachine
 import Storage
 
 /// The releases of all members. The leader asks for them every few seconds, and after the first commit of its term (formats.md §10).

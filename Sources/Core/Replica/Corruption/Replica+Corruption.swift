@@ -3,6 +3,7 @@ import EtcdBase
 import EtcdWire
 import MVCC
 import Raft
+import StateMachine
 import Storage
 
 /// Carries out what `CorruptionMonitor` decides, and answers the comparisons of other members.

@@ -1,4 +1,5 @@
 import EtcdBase
+import StateMachine
 
 /// Decides when the leader compacts by itself, in etcd's two modes (limits.tsv, "mvcc"), and knows the revision of a period ago.
 ///

@@ -4,6 +4,7 @@ import EtcdWire
 import Lease
 import MVCC
 import Raft
+import StateMachine
 import Storage
 import StoreV2
 
@@ -274,7 +275,7 @@ extension Replica {
         }
         precondition(arrival.snapshot.index > state.applied, "Raft accepts only snapshots that are ahead of this member")
         snapshots.receiving.arrived = nil
-        let loader = DatabaseLoader(configuration: configuration, snapshot: arrival.snapshot, hashSeed: random.next(), now: now)
+        let loader = DatabaseLoader(configuration: configuration.state, snapshot: arrival.snapshot, hashSeed: random.next(), now: now)
         let job = jobs.start(.install(file: arrival.file, index: arrival.snapshot.index, loader), waiter: nil, into: &effects)
         snapshots.receiving.installing = (job, arrival.snapshot)
     }

@@ -1,6 +1,7 @@
 import EtcdBase
 import EtcdWire
 import Raft
+import StateMachine
 
 /// No write is left in doubt: a proposal that a fence has overtaken is proposed again (ARCHITECTURE §5.4).
 extension Replica {

@@ -2,6 +2,7 @@ import Cluster
 import EtcdBase
 import EtcdWire
 import Raft
+import StateMachine
 
 /// Carries out what `Supervision` decides.
 extension Replica {

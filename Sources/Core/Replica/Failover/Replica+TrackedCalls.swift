@@ -3,6 +3,7 @@ import EtcdBase
 import EtcdWire
 import MVCC
 import Raft
+import StateMachine
 
 extension Request {
     /// Takes the prefix of a `TrackedCall` out of `range`, if there is one.

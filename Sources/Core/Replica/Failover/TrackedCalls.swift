@@ -2,6 +2,7 @@ import EtcdBase
 import EtcdWire
 import MVCC
 import Raft
+import StateMachine
 
 /// Writes of `etcd-proxy`, whose outcome any member can tell (ARCHITECTURE §5.4). Decides what a proxy is told about a call, and when. Owned by the
 /// replica's thread.

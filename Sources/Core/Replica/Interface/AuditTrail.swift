@@ -1,4 +1,5 @@
 import EtcdBase
+import StateMachine
 
 /// One call of a client, for the audit log. The texts are references; another thread writes them down.
 package struct AuditRecord: Sendable {

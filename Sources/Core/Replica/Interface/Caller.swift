@@ -2,8 +2,7 @@ import EtcdBase
 
 /// The client that sends a request, as far as its connection knows it. A field is empty as long as the connection does not know it.
 ///
-/// The value is plain data: each text is a range of the bytes that the value comes with. For a request these are the block of
-/// its `RequestBatch`; for an applied entry they are the entry's data, which holds the user and the auth revision only.
+/// The value is plain data: each text is a range in the block of the request's `RequestBatch`.
 package struct Caller: Sendable, Equatable {
     /// The client's address and port.
     package var address: ByteRange
@@ -11,7 +10,7 @@ package struct Caller: Sendable, Equatable {
     package var certificateName: ByteRange
     /// The token that the client sent with the request, from an earlier login.
     package var token: ByteRange
-    /// The user's name, if it was proved already: by a signed token, or in an entry by the member that proposed it.
+    /// The user's name, if it was proved already by a signed token.
     package var user: ByteRange
     /// The revision of the users and roles at which that proof was accepted.
     package var authRevision: UInt64

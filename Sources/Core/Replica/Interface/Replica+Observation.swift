@@ -3,6 +3,7 @@ import Cluster
 import EtcdBase
 import EtcdWire
 import Raft
+import StateMachine
 
 /// What the simulator checks in addition to the effects.
 extension Replica {

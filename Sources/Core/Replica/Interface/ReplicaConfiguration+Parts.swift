@@ -1,53 +1,36 @@
 import Cluster
 import EtcdBase
+import StateMachine
 
 // What the replica's parts keep of `ReplicaConfiguration`, which describes the fields. None keeps all of it (CONTRIBUTING H29).
 
-extension ReplicatedState {
-    struct Configuration {
-        let clusterID: ClusterID
-        let memberID: MemberID
-        let name: String
-        let clientURLs: [String]
-        let site: String
-        let neverLeads: Bool
-        let version: Version
-        var origin: Origin?
-        let bbolt: BboltState
-        let takesOverFromEtcd: Bool
-        var quotaBytes: Int64
-        let maxRequestBytes: Int
-        let maxLearners: Int
-        let autoCompaction: AutoCompaction
-        let defragmentsByItself: Bool
-        let disarmsSpaceAlarm: Bool
-        let storesLeaseCheckpoints: Bool
-        let rootPasswordHash: [UInt8]?
-        let electionTicks: Int
-        let patience: Interval
-
-        init(_ all: ReplicaConfiguration) {
-            clusterID = all.clusterID
-            memberID = all.memberID
-            name = all.name
-            clientURLs = all.clientURLs
-            site = all.site
-            neverLeads = all.neverLeads
-            version = all.version
-            origin = all.origin
-            bbolt = all.bbolt
-            takesOverFromEtcd = all.takesOverFromEtcd
-            quotaBytes = all.quotaBytes
-            maxRequestBytes = all.maxRequestBytes
-            maxLearners = all.maxLearners
-            autoCompaction = all.autoCompaction
-            defragmentsByItself = all.defragmentsByItself
-            disarmsSpaceAlarm = all.disarmsSpaceAlarm
-            storesLeaseCheckpoints = all.storesLeaseCheckpoints
-            rootPasswordHash = all.rootPasswordHash
-            electionTicks = all.electionTicks
-            patience = all.patience
-        }
+extension ReplicaConfiguration {
+    var state: ReplicatedState.Configuration {
+        var part = ReplicatedState.Configuration()
+        part.clusterID = clusterID
+        part.memberID = memberID
+        part.name = name
+        part.clientURLs = clientURLs
+        part.site = site
+        part.neverLeads = neverLeads
+        part.version = version
+        part.origin = origin
+        part.keepsBbolt = bbolt.isKept
+        part.takesOverFromEtcd = takesOverFromEtcd
+        part.quotaBytes = quotaBytes
+        part.maxLearners = maxLearners
+        part.autoCompaction = autoCompaction
+        part.defragmentsByItself = defragmentsByItself
+        part.minimumLeaseTTL = minimumLeaseTTL
+        part.leaseCheckpointInterval = leaseCheckpointInterval
+        part.storesLeaseCheckpoints = storesLeaseCheckpoints
+        part.tokenLifetime = tokenLifetime
+        part.demandsLogin = rootPasswordHash != nil
+        part.maxRequestBytes = maxRequestBytes
+        part.disarmsSpaceAlarm = disarmsSpaceAlarm
+        part.electionTicks = electionTicks
+        part.patience = patience
+        return part
     }
 }
 

@@ -4,16 +4,8 @@ import EtcdWire
 import Lease
 import MVCC
 import Raft
+import StateMachine
 import Storage
-
-/// When the leader compacts by itself (`--auto-compaction-mode`, `--auto-compaction-retention`).
-package enum AutoCompaction: Sendable, Equatable {
-    case off
-    /// Keep the history of this much time.
-    case periodic(Interval)
-    /// Keep this many revisions.
-    case revision(Int64)
-}
 
 /// The bounds and choices of a replica that flags and tests set (CONTRIBUTING H15).
 package struct ReplicaConfiguration: Sendable {

@@ -1,6 +1,7 @@
 import EtcdBase
 import EtcdWire
 import Raft
+import StateMachine
 import Synchronization
 
 /// What a crash report says about the replica. The replica writes it, and a signal handler on any thread may read it: reading takes no lock and

@@ -1,5 +1,6 @@
 import EtcdBase
 import EtcdWire
+import StateMachine
 
 /// How long requests took, by kind and outcome. Requests are noted one by one, and their time is added for several at once.
 package struct RequestTimes: Sendable {

@@ -3,6 +3,7 @@ import EtcdBase
 import EtcdWire
 import Lease
 import MVCC
+import StateMachine
 
 /// A call about a lease, and the forms of its answer. It may have to wait, because the leader must answer it, or because this leader must first apply
 /// what is committed.

@@ -1,6 +1,7 @@
 import EtcdBase
 import EtcdWire
 import MVCC
+import StateMachine
 
 /// The calls about leases that wait, under ascending numbers. Decides when the leader is asked, and when a call is given up. Owned by the replica's
 /// thread.

@@ -1,6 +1,7 @@
 import EtcdBase
 import Lease
 import Raft
+import StateMachine
 
 /// What keeps leases right across a change of the leader. Owned by the replica's thread.
 ///

@@ -2,6 +2,7 @@ import Auth
 import EtcdBase
 import EtcdWire
 import MVCC
+import StateMachine
 
 /// Makes the answer to LeaseTimeToLive: sorts the keys, and checks that the user may read them. A lease may have a million, so a reader's thread does that
 /// for a long list.

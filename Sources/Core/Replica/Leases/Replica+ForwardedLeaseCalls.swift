@@ -4,6 +4,7 @@ import EtcdWire
 import Lease
 import MVCC
 import Raft
+import StateMachine
 
 /// Answers calls about leases here if this member can. The others wait in `ForwardedLeaseCalls`.
 extension Replica {

@@ -4,6 +4,7 @@ import EtcdWire
 import Lease
 import MVCC
 import Raft
+import StateMachine
 import Storage
 
 /// What the leader does about leases by itself.

@@ -2,6 +2,7 @@ import Auth
 import EtcdBase
 import EtcdWire
 import MVCC
+import StateMachine
 
 /// Quotas on prefixes: decides whether a write is proposed, held or refused. Owned by the replica's thread.
 ///

@@ -2,6 +2,7 @@ import Auth
 import EtcdBase
 import EtcdWire
 import MVCC
+import StateMachine
 
 /// Carries out the verdicts of `PrefixQuotas`.
 extension Replica {

@@ -1,6 +1,7 @@
 import EtcdBase
 import EtcdWire
 import Raft
+import StateMachine
 
 /// Proposals on their way into the log, and the clients that wait until they are applied.
 ///

@@ -5,6 +5,7 @@ import EtcdWire
 import Lease
 import MVCC
 import Raft
+import StateMachine
 import Storage
 import StoreV2
 
@@ -144,7 +145,7 @@ extension Replica {
         let put: Etcdserverpb.PutRequest.View
         do throws(WireError) { put = try .init(decoding: message) } catch { throw .malformed(error) }
         do throws(StoreError) { try RequestValidation.check(put) } catch { throw CallError(error) }
-        if !state.fits(Quota.cost(ofPut: put)) { try refuseForSpace(put, request, batch) }
+        if !state.fits(put) { try refuseForSpace(put, request, batch) }
         if quotas.concerns(message.subscripted(put.key)) { return try proposeWithinQuotas(put, request, batch) }
         try proposeWrite(message, field: RequestField.put, request, batch)
     }

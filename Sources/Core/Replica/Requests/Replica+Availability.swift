@@ -2,6 +2,7 @@ import Cluster
 import EtcdBase
 import EtcdWire
 import Raft
+import StateMachine
 
 /// The requests of clients that come before the member has caught up with its cluster, in their order.
 struct EarlyRequests {

@@ -1,4 +1,5 @@
 import MVCC
+import StateMachine
 import StoreV2
 
 /// Backpressure, and clients that leave.

@@ -5,6 +5,7 @@ import EtcdWire
 import Lease
 import MVCC
 import Raft
+import StateMachine
 import Storage
 
 /// Answers of many megabytes or keys, made in pieces. `LongAnswers` has the ones that are under way.

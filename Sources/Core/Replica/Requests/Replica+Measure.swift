@@ -2,6 +2,7 @@ import EtcdBase
 import EtcdWire
 import MVCC
 import Raft
+import StateMachine
 
 /// Measures requests, and reports those that take long. Nothing here has an influence on what they do.
 extension Replica {

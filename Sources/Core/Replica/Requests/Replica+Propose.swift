@@ -5,6 +5,7 @@ import EtcdWire
 import Lease
 import MVCC
 import Raft
+import StateMachine
 import Storage
 
 /// Field numbers of etcdserverpb.InternalRaftRequest that this release proposes.

@@ -5,6 +5,7 @@ import EtcdWire
 import Lease
 import MVCC
 import Raft
+import StateMachine
 import Storage
 
 /// What becomes of a write that exceeds the space quota (limits.tsv, "quota").
@@ -20,8 +21,7 @@ extension Replica {
     /// As `SpaceTracking.check`, for the transaction in `state.plan`. The one with which Kubernetes begins a compaction needs no room, and is proposed here.
     /// True: that was done.
     mutating func checkQuotaOrProposeClaim(_ request: Request, _ batch: RequestBatch) throws(CallError) -> Bool {
-        let cost = Quota.cost(of: state.plan)
-        guard cost > 0, !state.alarms.isEmpty || !state.fits(cost) else { return false }
+        guard let cost = state.costOfTxnIfShort() else { return false }
         let message = batch.block.span.subscripted(request.range)
         guard Quota.isCompactionClaim(state.plan, in: message), !state.alarms.isRaised(Alarms.corrupt) else {
             if !state.fits(cost), try !mayRunTxn(request, batch, message) { throw .noSpace }

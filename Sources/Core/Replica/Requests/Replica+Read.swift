@@ -5,6 +5,7 @@ import EtcdWire
 import Lease
 import MVCC
 import Raft
+import StateMachine
 import Storage
 
 /// Serializable reads are answered at once from what is applied. Linearizable reads wait in the `ReadQueue`.

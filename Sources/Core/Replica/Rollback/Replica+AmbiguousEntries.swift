@@ -2,6 +2,7 @@ import EtcdBase
 import EtcdWire
 import MVCC
 import Raft
+import StateMachine
 
 /// The last log entry that upstream etcd may read differently: a deletion or a transaction that is not in its canonical encoding (`RequestEncoding`).
 ///
@@ -13,15 +14,6 @@ struct AmbiguousEntry {
 
     /// During a rolling upgrade, a member of an earlier release may propose many such entries. One snapshot after the last of them is enough.
     static var quietPeriod: Interval { .seconds(5) }
-}
-
-extension CommittedRequest {
-    /// `data` is the data of the request's entry.
-    @inline(__always)
-    func isAmbiguous(in data: RawSpan) -> Bool {
-        guard kind == .txn || kind == .deleteRange else { return false }
-        return !RequestEncoding.isCanonical(data.subscripted(body), as: kind == .txn ? .txn : .deleteRange)
-    }
 }
 
 extension Replica {

@@ -4,6 +4,7 @@ import EtcdBase
 import EtcdWire
 import MVCC
 import Raft
+import StateMachine
 
 /// Keeps the log such that upstream etcd derives the same state from it, as another member or after a rollback.
 ///
@@ -45,9 +46,4 @@ extension Replica {
         write.hardState = raft.hardState
         write.hardState?.commit = raft.lastIndex
     }
-}
-
-extension CallError {
-    /// Of a transaction that another write has overtaken on its way into the log, or that another program has proposed.
-    var mayDifferUpstream: Bool { [.compacted, .futureRev, .keyNotFound, .permissionDenied].contains { self == .grpc($0) } }
 }

@@ -1,6 +1,7 @@
 import Cluster
 import EtcdBase
 import MVCC
+import StateMachine
 import Storage
 
 /// Whether upstream etcd would start on this member's directory and take writes. The status, `doctor` and the alerts all show this.

@@ -4,6 +4,7 @@ import EtcdBase
 import EtcdWire
 import MVCC
 import Raft
+import StateMachine
 
 /// sitepb.Sites. A call that changes something first asks all members for their state.
 extension Replica {

@@ -3,6 +3,7 @@ import EtcdBase
 import EtcdWire
 import MVCC
 import Raft
+import StateMachine
 
 /// The turn and the tick of the sites, and what a leader does for its standby (ARCHITECTURE §5.5).
 extension Replica {

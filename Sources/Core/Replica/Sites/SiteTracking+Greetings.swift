@@ -3,6 +3,7 @@ import EtcdBase
 import EtcdWire
 import MVCC
 import Raft
+import StateMachine
 
 /// How the news of a takeover spreads, and how a member is shut out.
 ///

@@ -2,6 +2,7 @@ import Cluster
 import EtcdBase
 import EtcdWire
 import MVCC
+import StateMachine
 
 /// The way back for a member that is shut out.
 extension SiteTracking {

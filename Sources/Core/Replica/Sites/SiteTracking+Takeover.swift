@@ -3,6 +3,7 @@ import EtcdBase
 import EtcdWire
 import MVCC
 import Raft
+import StateMachine
 
 /// A takeover, from the call to its entry: `TakeoverPlan` decides, and `Raft/Node/RaftNode+Takeover.swift` elects.
 extension SiteTracking {

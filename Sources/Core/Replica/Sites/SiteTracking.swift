@@ -3,6 +3,7 @@ import EtcdBase
 import EtcdWire
 import MVCC
 import Raft
+import StateMachine
 
 /// What a member knows of takeovers, whom it trusts because of them, and what it has under way about sites. Owned by the replica's thread.
 struct SiteTracking {

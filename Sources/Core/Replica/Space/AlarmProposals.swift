@@ -1,6 +1,7 @@
 import Cluster
 import EtcdBase
 import EtcdWire
+import StateMachine
 
 /// The AlarmRequests that this member proposes by itself. Replica's thread.
 ///

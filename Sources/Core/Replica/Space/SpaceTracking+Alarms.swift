@@ -2,6 +2,7 @@ import Cluster
 import EtcdBase
 import EtcdWire
 import Raft
+import StateMachine
 
 /// An alarm lasts as long as its cause. Only one that an operator has raised waits for an operator.
 extension SpaceTracking {

@@ -1,6 +1,7 @@
 import Cluster
 import EtcdBase
 import MVCC
+import StateMachine
 import Storage
 
 /// What a member does by itself so that space does not stay short. `Replica+Space.swift` carries out what it decides. Replica's thread.

@@ -4,6 +4,7 @@ import EtcdWire
 import Lease
 import MVCC
 import Raft
+import StateMachine
 import Storage
 import Synchronization
 
@@ -24,13 +25,13 @@ package final class InstalledDatabase: Sendable {
 
 /// Reads a database that the background thread has imported.
 package struct DatabaseLoader: Sendable {
-    let configuration: ReplicaConfiguration
+    let configuration: ReplicatedState.Configuration
     /// The log continues after it.
     package let snapshot: RaftSnapshot
     let hashSeed: UInt64
     let now: Instant
 
-    init(configuration: ReplicaConfiguration, snapshot: RaftSnapshot, hashSeed: UInt64, now: Instant) {
+    init(configuration: ReplicatedState.Configuration, snapshot: RaftSnapshot, hashSeed: UInt64, now: Instant) {
         self.configuration = configuration
         self.snapshot = snapshot
         self.hashSeed = hashSeed
@@ -40,7 +41,7 @@ package struct DatabaseLoader: Sendable {
     /// For the database that came with `message`, before this member follows it.
     package init?(_ message: Message, configuration: ReplicaConfiguration, now: Instant) {
         guard let snapshot = message.snapshot else { return nil }
-        self.init(configuration: configuration, snapshot: RaftSnapshot(snapshot), hashSeed: 0, now: now)
+        self.init(configuration: configuration.state, snapshot: RaftSnapshot(snapshot), hashSeed: 0, now: now)
     }
 
     /// Reads everything that a start reads except the rows of the keys, and throws if this member could not go on from it. The import has to decode

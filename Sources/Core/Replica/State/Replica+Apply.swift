@@ -4,6 +4,7 @@ import EtcdWire
 import Lease
 import MVCC
 import Raft
+import StateMachine
 import Storage
 
 /// Committed entries go into the state, in the order of the log, and their answers to the clients that wait.
@@ -63,7 +64,6 @@ extension Replica {
         }
         position.noteRequest(request.kind)
         if request.kind == .v2 { return applyV2(data.subscripted(request.body), of: entry, into: &effects) }
-        if request.isAmbiguous(in: data) { noteAmbiguousEntry(at: entry.index) }
         let call = CallOutcomes.id(in: data)
         guard let waiter = proposals.take(request.id), waiter.ticket != 0 else {
             let applied: AppliedRequest
@@ -114,7 +114,9 @@ extension Replica {
     }
 
     mutating func react(to notices: AppliedRequest.Notices) {
-        guard !notices.isEmpty else { return }
+        // `isEmpty` would run generic code, because the type is in another module.
+        guard notices.rawValue != 0 else { return }
+        if notices.contains(.ambiguous) { noteAmbiguousEntry(at: state.applied.next) }
         if notices.contains(.exceededQuota) { space.alarms.raiseNoSpace(state, now: now) }
         if notices.contains(.alarmChanged) { space.alarms.proposedUntil = now }
         // A member that rejoins finds announcements in the log that it has made before the takeover.

@@ -4,6 +4,7 @@ import EtcdBase
 import EtcdWire
 import MVCC
 import Raft
+import StateMachine
 import StoreV2
 
 /// Gives `HistoryRule` the facts about this member, and carries its verdict out.

@@ -3,6 +3,7 @@ import Cluster
 import EtcdBase
 import EtcdWire
 import Raft
+import StateMachine
 
 /// `etcdctl cluster keep`: the operator decides that this member's history continues. No key and no log entry changes.
 extension Replica {

@@ -1,3 +1,5 @@
+import StateMachine
+
 /// Whether a member serves, and if not, why (ARCHITECTURE §6). `Replica.reviewStatus` alone changes it. The disk and the contact with a leader are beside it.
 package enum ServiceStatus: String, Sendable, CaseIterable {
     /// It has not caught up since its start. Its store may be empty, and lack the users too.

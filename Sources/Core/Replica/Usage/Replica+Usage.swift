@@ -1,6 +1,7 @@
 import EtcdBase
 import EtcdWire
 import MVCC
+import StateMachine
 
 /// Connects `UsageTracking` with the requests. A call of usagepb.Usage is one of the `LongAnswers`.
 extension Replica {

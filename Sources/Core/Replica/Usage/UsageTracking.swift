@@ -2,6 +2,7 @@ import Auth
 import EtcdBase
 import EtcdWire
 import MVCC
+import StateMachine
 
 /// The calls of usagepb.Usage, and the counts of reads and writes that Top shows. Decides what a call may see, how long its slices are, and to which
 /// keys a request is counted. Owned by the replica's thread.

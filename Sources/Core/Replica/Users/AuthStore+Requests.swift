@@ -1,6 +1,7 @@
 import Auth
 import EtcdBase
 import EtcdWire
+import StateMachine
 
 /// What the users and roles alone decide about a request, and the questions about them.
 extension AuthStore {
@@ -9,12 +10,6 @@ extension AuthStore {
         guard isEnabled else { return .unlimited }
         let name = user?.name ?? Bytes()
         return accessWithRights(name.span, authRevision: user?.authRevision ?? 0)
-    }
-
-    /// Administrators are exempt from checks of lease keys, even if users and roles have changed since the proposal.
-    func leaseAccess(_ user: RawSpan, _ access: KeyAccess) -> KeyAccess {
-        if case .unlimited = access { return access }
-        return isAdmin(user) ? .unlimited : access
     }
 
     func leaseAccess(_ user: AuthenticatedUser?) -> KeyAccess {

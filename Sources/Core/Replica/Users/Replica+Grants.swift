@@ -1,6 +1,7 @@
 import Auth
 import EtcdBase
 import EtcdWire
+import StateMachine
 
 /// A grant sets what a role may do with a range, also if that is less than before.
 ///
@@ -20,8 +21,8 @@ extension Replica {
         revocation.key = permission.key
         revocation.rangeEnd = permission.rangeEnd
         let encoded: Bytes = revocation.encoded()
-        let user: RawSpan = data.subscripted(request.caller.user)
-        let revision: UInt64 = request.caller.authRevision
+        let user: RawSpan = data.subscripted(request.user)
+        let revision: UInt64 = request.authRevision
         let nobody = WaitingClient(ticket: 0, loop: 0, method: .roleRevokePermission, deadline: client.deadline)
         do throws(CallError) {
             let field = Int(CommittedRequest.Kind.authRoleRevokePermission.rawValue)

@@ -2,6 +2,7 @@ import Auth
 import EtcdBase
 import EtcdWire
 import MVCC
+import StateMachine
 
 /// A change of one user or role fails no write of another.
 ///
@@ -14,9 +15,9 @@ import MVCC
 extension Replica {
     /// To be called for an entry that was refused for its auth revision, and so had no effect. Throws what its client is to be told.
     mutating func proposeAgain(overtaken request: CommittedRequest, in data: RawSpan, for client: WaitingClient) throws(CallError) {
-        let user = data.subscripted(request.caller.user)
+        let user = data.subscripted(request.user)
         let body: RawSpan = data.subscripted(request.body)
-        guard state.auth.holdsLogin(of: user, revision: request.caller.authRevision) else { throw .grpc(.authOldRevision) }
+        guard state.auth.holdsLogin(of: user, revision: request.authRevision) else { throw .grpc(.authOldRevision) }
         var authRevision: UInt64 = .max
         if request.kind == .txn, upstreamMayReadLog {
             // It must not be denied once it is in the log. So it is judged now, and again after each further change.

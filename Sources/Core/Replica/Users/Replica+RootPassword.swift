@@ -2,6 +2,7 @@ import Auth
 import EtcdBase
 import EtcdWire
 import Raft
+import StateMachine
 
 /// What a member with a root password keeps while the cluster's authentication is disabled.
 struct RootSetup {
@@ -74,7 +75,7 @@ extension Replica {
 }
 
 extension ReplicatedState {
-    var demandsLogin: Bool { configuration.rootPasswordHash != nil }
+    var demandsLogin: Bool { configuration.demandsLogin }
 }
 
 extension AuthStore {

@@ -5,6 +5,7 @@ import EtcdWire
 import Lease
 import MVCC
 import Raft
+import StateMachine
 import Storage
 
 /// Who sends a request. What the user may do with keys is decided where the request has its effect: in `ReplicatedState+Apply` for
@@ -111,6 +112,10 @@ extension Replica {
 }
 
 extension ReplicatedState {
+    func requireUser(_ user: AuthenticatedUser?) throws(CallError) {
+        if auth.isEnabled, user == nil { throw .grpc(.userEmpty) }
+    }
+
     /// The user whom the client has proved to be. Requires that authentication is enabled.
     mutating func user(_ caller: Caller, in block: ByteBlock, now: Instant) throws(CallError) -> AuthenticatedUser? {
         assert(auth.isEnabled)

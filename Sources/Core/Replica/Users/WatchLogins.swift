@@ -2,6 +2,7 @@ import Auth
 import EtcdBase
 import EtcdWire
 import MVCC
+import StateMachine
 
 /// Whose each Watch stream is. Owned by the replica's thread.
 ///

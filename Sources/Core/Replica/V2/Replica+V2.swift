@@ -4,6 +4,7 @@ import EtcdBase
 import EtcdWire
 import MVCC
 import Raft
+import StateMachine
 import Storage
 import StoreV2
 

@@ -2,6 +2,7 @@ import Auth
 import EtcdBase
 import EtcdWire
 import Raft
+import StateMachine
 import StoreV2
 
 /// Requests of the v2 API, and the passwords that they wait for.

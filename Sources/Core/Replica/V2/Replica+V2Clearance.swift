@@ -2,6 +2,7 @@ import Cluster
 import EtcdBase
 import EtcdWire
 import Raft
+import StateMachine
 import StoreV2
 
 /// Whether all members can take v2 requests. A Go member of 3.6 or later ends when it finds one in the log, and so would each restart of it.

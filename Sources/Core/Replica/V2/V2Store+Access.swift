@@ -2,6 +2,7 @@ import Auth
 import EtcdBase
 import EtcdWire
 import Raft
+import StateMachine
 import StoreV2
 
 /// Who may do what by the v2 API (v2.md §7).

@@ -2,6 +2,7 @@ import Cluster
 import EtcdBase
 import MVCC
 import Replica
+import StateMachine
 import Storage
 
 /// The state of a member's background thread. Commits run in order, and before jobs; one job runs at a time, in slices.

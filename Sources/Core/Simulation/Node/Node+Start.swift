@@ -3,6 +3,7 @@ import EtcdBase
 import EtcdWire
 import Raft
 import Replica
+import StateMachine
 import Storage
 
 /// The start of a member's process, from what is on its disks.

@@ -8,6 +8,7 @@ import MemberFlags
 import Raft
 import Replica
 import Service
+import StateMachine
 
 /// What the console's pages about the cluster get from the member that serves them: its own figures, and its way to the other members. The
 /// first client loop's thread.

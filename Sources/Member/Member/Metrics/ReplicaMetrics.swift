@@ -4,6 +4,7 @@ import EtcdPlatform
 import EtcdWire
 import MVCC
 import Replica
+import StateMachine
 import StoreV2
 import Synchronization
 

@@ -6,6 +6,7 @@ import EtcdWire
 import Raft
 import Replica
 import Service
+import StateMachine
 import Storage
 import StoreV2
 

@@ -10,6 +10,7 @@ import Peer
 import Raft
 import Replica
 import Service
+import StateMachine
 import Storage
 
 /// `--force-new-cluster`: whether it takes effect, which is decided before any file changes, and what it then writes.

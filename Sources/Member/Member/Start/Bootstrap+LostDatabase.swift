@@ -7,6 +7,7 @@ import MemberFlags
 import Raft
 import Replica
 import Service
+import StateMachine
 import Storage
 
 /// The database of a member that has a log is damaged, missing, or older than the log.

@@ -4,6 +4,7 @@ import EtcdBase
 import EtcdPlatform
 import MemberFlags
 import Replica
+import StateMachine
 import Storage
 
 extension Bootstrap {

@@ -6,6 +6,7 @@ import EtcdWire
 import MemberFlags
 import Replica
 import Service
+import StateMachine
 import Storage
 
 /// The start of a member that has heard of another history.

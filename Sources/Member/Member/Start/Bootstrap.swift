@@ -12,6 +12,7 @@ import MemberFlags
 import Raft
 import Replica
 import Service
+import StateMachine
 import Storage
 
 /// What a start has found or made on disk, ready to run.

@@ -9,6 +9,7 @@ import MemberFlags
 import Peer
 import Raft
 import Replica
+import StateMachine
 
 /// Meets the former peers of a member before `--force-new-cluster` changes any file. `HistoryRule` decides whether the flag takes effect.
 struct ForceCheck {

@@ -4,6 +4,7 @@ import EtcdBase
 import MemberFlags
 import Replica
 import Service
+import StateMachine
 
 /// The cluster that `--initial-cluster` describes, with the identities that follow from it (formats.md §9).
 ///

@@ -8,6 +8,7 @@ import Pods
 import Raft
 import Replica
 import Service
+import StateMachine
 import Synchronization
 
 /// Connects a member with the agent of its pod (`--join-stateful-set`), which decides when it starts and stops. Any thread.

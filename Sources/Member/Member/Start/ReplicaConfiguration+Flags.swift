@@ -9,6 +9,7 @@ import MemberFlags
 import Peer
 import Raft
 import Replica
+import StateMachine
 import Storage
 
 extension ReplicaConfiguration {

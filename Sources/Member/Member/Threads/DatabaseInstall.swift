@@ -6,6 +6,7 @@ import MVCC
 import Peer
 import Raft
 import Replica
+import StateMachine
 import Storage
 import Synchronization
 

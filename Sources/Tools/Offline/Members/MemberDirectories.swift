@@ -3,7 +3,7 @@ import CommandLine
 import DataFiles
 import EtcdBase
 import EtcdPlatform
-import Replica
+import StateMachine
 import Storage
 
 /// The data directories of a cluster's members, as the folders of one root that have the members' names.

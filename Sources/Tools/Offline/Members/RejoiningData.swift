@@ -3,7 +3,7 @@ import CommandLine
 import DataFiles
 import EtcdBase
 import EtcdPlatform
-import Replica
+import StateMachine
 import Storage
 import StoreV2
 

@@ -18,7 +18,7 @@ extension ReplicatedState {
     }
 
     /// False if the database has the entry's effect already, or if it has none.
-    mutating func apply(_ logged: Sitepb.Takeover, _ entry: Entry) -> Bool {
+    package mutating func apply(_ logged: Sitepb.Takeover, _ entry: Entry) -> Bool {
         while let change = nextChange(for: logged, at: entry.index) { apply(change, at: entry.index) }
         guard !isReplayed(entry.index), logged.voters.contains(where: { membership[MemberID($0)] != nil }) else { return false }
         var takeover: Sitepb.Takeover = logged
@@ -46,7 +46,7 @@ extension ReplicatedState {
     }
 
     /// For each fence. The first one after a takeover is committed only by members that know the takeover to be committed.
-    mutating func confirmTakeovers() {
+    package mutating func confirmTakeovers() {
         guard takeovers.last?.confirmed == false else { return }
         var all: [Sitepb.Takeover] = takeovers
         for position in all.indices { all[position].confirmed = true }

@@ -11,11 +11,7 @@ import Storage
 extension ReplicatedState {
     // MARK: - Permissions
 
-    func requireUser(_ user: AuthenticatedUser?) throws(CallError) {
-        if auth.isEnabled, user == nil { throw .grpc(.userEmpty) }
-    }
-
-    func checkRead(_ access: AuthStore.KeyAccess, _ key: RawSpan, _ rangeEnd: RawSpan) throws(CallError) {
+    package func checkRead(_ access: AuthStore.KeyAccess, _ key: RawSpan, _ rangeEnd: RawSpan) throws(CallError) {
         do throws(AuthError) { try auth.checkRead(access, key, rangeEnd) } catch { throw CallError(error) }
     }
 
@@ -29,7 +25,7 @@ extension ReplicatedState {
 
     /// A put that answers with the previous value reads it. One that attaches the key to a lease lets whoever may write the lease's other
     /// keys delete this one, and this user delete those: it needs permission for all of them.
-    mutating func checkPut(_ access: AuthStore.KeyAccess, _ put: Etcdserverpb.PutRequest.View, in message: RawSpan) throws(CallError) {
+    package mutating func checkPut(_ access: AuthStore.KeyAccess, _ put: Etcdserverpb.PutRequest.View, in message: RawSpan) throws(CallError) {
         if case .unlimited = access {
             if put.lease != 0 { leaseWriters.forget(LeaseID(put.lease)) }
             return
@@ -41,7 +37,7 @@ extension ReplicatedState {
     }
 
     /// Everything that the transaction in `plan` compares, reads or writes in any of its branches, those of nested transactions included.
-    mutating func checkTxn(_ access: AuthStore.KeyAccess, in message: RawSpan) throws(CallError) {
+    package mutating func checkTxn(_ access: AuthStore.KeyAccess, in message: RawSpan) throws(CallError) {
         if case .unlimited = access {
             for case .put(let put) in plan.operations where put.lease != 0 { leaseWriters.forget(LeaseID(put.lease)) }
             return
@@ -58,7 +54,7 @@ extension ReplicatedState {
     }
 
     /// Whether all keys of the lease may be read or written. A lease that does not exist has none.
-    mutating func checkLeaseKeys(_ lease: LeaseID, _ kind: Authpb.Permission.Kind, _ access: AuthStore.KeyAccess) throws(CallError) {
+    package mutating func checkLeaseKeys(_ lease: LeaseID, _ kind: Authpb.Permission.Kind, _ access: AuthStore.KeyAccess) throws(CallError) {
         if case .unlimited = access { return }
         if kind == .read, case .backup = access { return }
         if kind == .write, case .limited(let user) = access, leaseWriters.isKnown(user, auth.revision, lease) { return }
@@ -186,6 +182,14 @@ extension ReplicatedState {
     }
 }
 
-func refusing(_ body: () throws(AuthError) -> Void) throws(CallError) {
+package func refusing(_ body: () throws(AuthError) -> Void) throws(CallError) {
     do throws(AuthError) { try body() } catch { throw CallError(error) }
+}
+
+extension AuthStore {
+    /// Administrators are exempt from checks of lease keys, even if users and roles have changed since the proposal.
+    package func leaseAccess(_ user: RawSpan, _ access: KeyAccess) -> KeyAccess {
+        if case .unlimited = access { return access }
+        return isAdmin(user) ? .unlimited : access
+    }
 }

@@ -7,7 +7,7 @@ import Storage
 /// Whether a log and a database belong together. Files that were mixed up by hand, or by a wrong `--wal-dir`, often fit by their indexes alone.
 extension FoundLog {
     /// Throws if the database was not made from this log. One that ends before the log begins, or after it ends, is not judged here.
-    package func checkBelongs(_ backend: borrowing Backend, _ places: Replica.Places) throws(RecoveryError) {
+    package func checkBelongs(_ backend: borrowing Backend, _ places: Places) throws(RecoveryError) {
         guard backend.appliedIndex >= base.index, backend.appliedIndex <= entries.last?.index ?? base.index, retained == nil else { return }
         // What cannot be read is damage, which the start reports as such.
         guard let reason = difference(to: backend), backend.fault == nil else { return }

@@ -13,19 +13,20 @@ extension ReplicatedState {
     /// Applies a request and writes its answer, as far as `budget` allows: `Store.takeGaps` tells what it has left for later. Nothing is written
     /// if the result is a failure. The budget has no influence on what the request changes.
     ///
-    /// Permissions are checked here, for `request.caller`, and not where the request was proposed: a role that an earlier entry revoked
+    /// Permissions are checked here, for `request.user`, and not where the request was proposed: a role that an earlier entry revoked
     /// then counts, and all members decide alike.
-    mutating func apply(
+    package mutating func apply(
         _ request: CommittedRequest, in data: RawSpan, now: Instant, stamp: ResponseStamp, budget: AnswerBudget, into out: inout ByteBuffer
     ) -> AppliedRequest {
         assert(notices.isEmpty)
         let start = out.count
         var result = AppliedRequest.Result.answered
+        if request.isAmbiguous(in: data) { notices.insert(.ambiguous) }
         do throws(CallError) {
             let body = data.subscripted(request.body)
             if alarms.isRaised(Alarms.corrupt) { try checkAllowedUnderCorruptAlarm(request.kind) }
-            let user = data.subscripted(request.caller.user)
-            let access = auth.isEnabled ? auth.access(user, authRevision: request.caller.authRevision) : .unlimited
+            let user = data.subscripted(request.user)
+            let access = auth.isEnabled ? auth.access(user, authRevision: request.authRevision) : .unlimited
             switch request.kind {
             case .put: try put(body, access, now, stamp, budget, &out)
             case .deleteRange: try deleteRange(body, access, stamp, budget, &out)
@@ -126,7 +127,7 @@ extension ReplicatedState {
     }
 
     /// The error of the transaction in `plan` if it were applied now.
-    mutating func foreseeFailure(in message: RawSpan) -> CallError? {
+    package mutating func foreseeFailure(in message: RawSpan) -> CallError? {
         let unknown: Set<LeaseID> = Self.unknownLeases(of: plan, lessor)
         do throws(StoreError) { try store.check(&plan, in: message) { !unknown.contains($0) } } catch { return CallError(error) }
         return nil
@@ -177,7 +178,7 @@ extension ReplicatedState {
     }
 
     /// The watches have been told of all changes.
-    mutating func forgetChanges() {
+    package mutating func forgetChanges() {
         assert(leasesSeen == changes.changes.count, "every change must reach the lessor")
         changes.removeAll()
         leasesSeen = 0
@@ -294,6 +295,7 @@ extension ReplicatedState {
     }
 }
 
-func decoded<M: WireMessage>(_ type: M.Type, _ span: RawSpan) throws(CallError) -> M {
-    do throws(WireError) { return try M(decoding: span) } catch { throw .malformed(error) }
+extension CallError {
+    /// Of a transaction that another write has overtaken on its way into the log, or that another program has proposed.
+    fileprivate var mayDifferUpstream: Bool { [.compacted, .futureRev, .keyNotFound, .permissionDenied].contains { self == .grpc($0) } }
 }

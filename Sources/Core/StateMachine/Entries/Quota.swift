@@ -7,17 +7,17 @@ import Raft
 import Storage
 
 /// How many bytes a write may add to the database (limits.tsv, "quota").
-enum Quota {
-    static let leaseGrantCost: Int64 = 64
+package enum Quota {
+    package static let leaseGrantCost: Int64 = 64
     private static let putOverhead: Int64 = 256
 
     @inline(__always)
-    static func cost(ofPut put: Etcdserverpb.PutRequest.View) -> Int64 {
+    package static func cost(ofPut put: Etcdserverpb.PutRequest.View) -> Int64 {
         putOverhead + Int64(put.key.count) + Int64(put.value.count)
     }
 
     /// The cost of the more expensive branch. 0 if neither contains a put.
-    static func cost(of txn: borrowing TxnPlan, level: Int = 0) -> Int64 {
+    package static func cost(of txn: borrowing TxnPlan, level: Int = 0) -> Int64 {
         max(cost(of: txn, txn.levels[level].success), cost(of: txn, txn.levels[level].failure))
     }
 
@@ -27,7 +27,7 @@ enum Quota {
     private static let claimBytesMax: Int64 = 256
 
     /// Whether the transaction writes nothing but a few bytes to that key.
-    static func isCompactionClaim(_ txn: borrowing TxnPlan, in message: RawSpan) -> Bool {
+    package static func isCompactionClaim(_ txn: borrowing TxnPlan, in message: RawSpan) -> Bool {
         guard cost(of: txn) <= putOverhead + claimBytesMax else { return false }
         for operation in txn.operations {
             switch operation {

@@ -16,66 +16,69 @@ import StoreV2
 /// other members. It is owned by the replica's thread.
 ///
 /// Members, versions and alarms are rows of the database too. The methods below change both together, and nothing else does.
-struct ReplicatedState: ~Copyable {
-    var configuration: Configuration
-    var store: Store
-    var lessor: Lessor
-    var auth: AuthStore
+///
+/// Another module copies the whole value to call a method that is neither `mutating` nor `@inlinable`. The request path avoids such calls.
+@usableFromInline
+package struct ReplicatedState: ~Copyable {
+    package var configuration: Configuration
+    package var store: Store
+    package var lessor: Lessor
+    package internal(set) var auth: AuthStore
     /// What logins have given out. Unlike the rest, this is not in the database, and each member forgets tokens on its own.
-    var tokens: SimpleTokens
+    package var tokens: SimpleTokens
     /// The keys of the v2 API, and the members once more, whose changes share an index with these keys.
-    var v2: V2Store
+    package var v2: V2Store
     /// At the start the v2 store was that of the `.snap` file. The entries after it are applied to it even where the database has them.
-    private(set) var replaysV2 = false
+    package private(set) var replaysV2 = false
     /// The database has rows of an earlier v2 store.
     private let hasOutdatedV2: Bool
-    private(set) var alarms: Alarms
-    private(set) var membership: Membership {
+    package private(set) var alarms: Alarms
+    package private(set) var membership: Membership {
         didSet { (isLearner, newcomer) = (membership[configuration.memberID]?.isLearner ?? false, membership.newcomer ?? .zero) }
     }
     /// Whether this member is one. Each batch of requests asks.
-    private(set) var isLearner: Bool
+    package private(set) var isLearner: Bool
     /// That of the membership, or zero. Each batch of entries asks.
-    private(set) var newcomer: MemberID
+    package private(set) var newcomer: MemberID
     /// Rises with every change of `membership`, so that its readers need not compare.
-    private(set) var membershipVersion: UInt64 = 0
+    package private(set) var membershipVersion: UInt64 = 0
 
     /// Oldest first.
-    private(set) var takeovers: [Sitepb.Takeover] = []
+    package private(set) var takeovers: [Sitepb.Takeover] = []
 
     /// The last entry applied, and its term.
-    private(set) var applied: LogIndex
-    private(set) var appliedTerm: Term
+    package private(set) var applied: LogIndex
+    package private(set) var appliedTerm: Term
     /// The last entry whose effect the database held when this value was made. Entries up to here are replayed for Raft's
     /// configuration only.
-    private(set) var consistentIndex: LogIndex
+    @usableFromInline package private(set) var consistentIndex: LogIndex
     /// The membership as of `applied`, during a replay. Nil if it is unknown what it was at the log's beginning.
     private var replayedMembership: Membership?
     /// Raft's configuration at the log's beginning.
     private let baseConfiguration: ConfState
 
     /// What was written since the watches were last told.
-    var changes = ChangeSet()
+    package internal(set) var changes = ChangeSet()
     /// How many of `changes` the lessor has been told of.
     var leasesSeen = 0
     /// The transaction that was decoded last.
-    var plan = TxnPlan()
+    package var plan = TxnPlan()
     var leaseWriters = LeaseWriters()
     /// What `apply` has to report besides its result.
     var notices: AppliedRequest.Notices = []
-    var counted = OperationCounts()
+    package internal(set) var counted = OperationCounts()
     /// The last cluster version that had no effect, to be reported.
-    var ignoredVersion: Version?
+    package var ignoredVersion: Version?
     /// The last request was about a range of keys, and may have taken long.
-    var isBroad = false
+    package var isBroad = false
     /// This member's file system is nearly full. Unlike the rest, this is not replicated.
-    var isDiskLow = false
-    var space = SpaceNotes()
+    package var isDiskLow = false
+    package var space = SpaceNotes()
 
     /// Reads the database that belongs to the log after `snapshot` (nil: the log begins at index 0). Loaded in the order of
     /// formats.md §7.4: leases, keys, alarms, users, members. A state without `loadsKeys` only shows that the rest can be read.
-    init(
-        _ configuration: ReplicaConfiguration, consuming backend: consuming Backend, after snapshot: RaftSnapshot?, hashSeed: UInt64,
+    package init(
+        _ configuration: Configuration, consuming backend: consuming Backend, after snapshot: RaftSnapshot?, hashSeed: UInt64,
         now: Instant, loadsKeys: Bool = true
     ) throws(RecoveryError) {
         let found = backend.appliedIndex
@@ -94,10 +97,10 @@ struct ReplicatedState: ~Copyable {
     }
 
     private init(
-        _ configuration: ReplicaConfiguration, _ store: consuming Store, _ lessor: consuming Lessor, _ alarms: Alarms, _ auth: AuthStore,
+        _ configuration: Configuration, _ store: consuming Store, _ lessor: consuming Lessor, _ alarms: Alarms, _ auth: AuthStore,
         _ storedV2: consuming V2Store, _ membership: Membership, after snapshot: RaftSnapshot?, consistentIndex: LogIndex
     ) {
-        self.configuration = Configuration(configuration)
+        self.configuration = configuration
         self.store = store
         self.lessor = lessor
         self.alarms = alarms
@@ -200,7 +203,7 @@ struct ReplicatedState: ~Copyable {
     }
 
     /// The leader's state, from a snapshot that this member needed, takes the place of this one.
-    mutating func replace(by newer: consuming ReplicatedState) {
+    package mutating func replace(by newer: consuming ReplicatedState) {
         precondition(newer.applied > applied, "a snapshot may not take a member back")
         newer.v2.replace(&v2)
         let (counted, isDiskLow, version) = (counted, isDiskLow, membershipVersion)
@@ -222,10 +225,10 @@ struct ReplicatedState: ~Copyable {
     // MARK: - Position in the log
 
     /// Whether the entry's effect was in the database at the start, so that it may change nothing but Raft's configuration.
-    func isReplayed(_ index: LogIndex) -> Bool { index <= consistentIndex }
+    @inlinable package func isReplayed(_ index: LogIndex) -> Bool { index <= consistentIndex }
 
     /// The next entry has had its effect.
-    mutating func advance(to entry: Entry) {
+    package mutating func advance(to entry: Entry) {
         precondition(entry.index == applied.next && entry.term >= appliedTerm, "entries are applied in the order of the log")
         applied = entry.index
         appliedTerm = entry.term
@@ -233,7 +236,7 @@ struct ReplicatedState: ~Copyable {
     }
 
     /// Stores the position together with what was applied since the last call.
-    mutating func storePosition() {
+    package mutating func storePosition() {
         guard applied > consistentIndex else { return }
         assert(applied >= store.backend.appliedIndex, "the database must not be ahead of what is applied")
         store.backend.setAppliedIndex(applied, term: appliedTerm)
@@ -243,7 +246,7 @@ struct ReplicatedState: ~Copyable {
 
     /// Why the change may have no effect; nil if it may. Every member must decide alike, in a replay too: entries that the database
     /// holds already are checked against the membership as it was then.
-    func refusal(of change: LoggedChange, at index: LogIndex) -> MembershipError? {
+    package func refusal(of change: LoggedChange, at index: LogIndex) -> MembershipError? {
         if isReplayed(index) { return Self.refusal(ofReplayed: change, then: replayedMembership, now: membership) }
         return Self.refusal(ofNew: change, membership, maxLearners: configuration.maxLearners)
     }
@@ -266,7 +269,7 @@ struct ReplicatedState: ~Copyable {
     }
 
     /// Puts a change into effect. Requires that `refusal(of:at:)` was nil.
-    mutating func apply(_ change: LoggedChange, at index: LogIndex) {
+    package mutating func apply(_ change: LoggedChange, at index: LogIndex) {
         guard !isReplayed(index) else {
             replayedMembership?.apply(change)
             if replaysV2, let replayedMembership { v2.note(change, replayedMembership[change.member]) }
@@ -285,7 +288,7 @@ struct ReplicatedState: ~Copyable {
 
     /// To be called after a change has had its effect. A removal may name the spare that takes the place. A spare no longer waits for its promotion
     /// once another voter has come.
-    mutating func noteSpares(after change: LoggedChange, context: Bytes) {
+    package mutating func noteSpares(after change: LoggedChange, context: Bytes) {
         switch change {
         case .remove(let id):
             guard let spare = try? MemberDescription(json: context.span), spare.replaces == id.rawValue else { return }
@@ -310,7 +313,7 @@ struct ReplicatedState: ~Copyable {
         }
     }
 
-    mutating func storeConfiguration(_ configuration: ConfState) {
+    package mutating func storeConfiguration(_ configuration: ConfState) {
         store.backend.put(.meta, key: Bytes("confState").span, value: Bytes(configuration.json).span)
     }
 
@@ -375,8 +378,13 @@ struct ReplicatedState: ~Copyable {
         store.backend.put(.cluster, key: Bytes("downgrade").span, value: Bytes(DowngradeRules.row(target: target)).span)
     }
 
+    /// Throws if this release must not run in the cluster.
+    package func checkVersion() throws(RecoveryError) {
+        if let refusal = ClusterVersions.startRefusal(own: configuration.version, cluster: membership.version) { throw RecoveryError(refusal) }
+    }
+
     /// As `Maintenance.Status` reports it: without a row, the format is 3.5's.
-    var reportedStorageVersion: Version? {
+    package var reportedStorageVersion: Version? {
         membership.version.map { _ in membership.storageVersion ?? Version(3, 5) }
     }
 
@@ -392,29 +400,6 @@ struct ReplicatedState: ~Copyable {
         guard alarms.disarm(alarm) else { return false }
         store.backend.delete(.alarm, key: alarm.message.encoded().span)
         return true
-    }
-}
-
-/// Requests that had an effect, since the start of the process.
-struct OperationCounts {
-    var puts: UInt64 = 0
-    /// Bytes of keys and values.
-    var putBytes: UInt64 = 0
-    var deletes: UInt64 = 0
-    var ranges: UInt64 = 0
-    var transactions: UInt64 = 0
-    var leaseGrants: UInt64 = 0
-    var leaseRevocations: UInt64 = 0
-    /// In seconds, as granted.
-    var leaseTTLs = Distribution(from: 1, count: 24)
-
-    /// As etcd counts them: each operation by its kind, and as a transaction only what has several.
-    mutating func add(_ work: TxnWork) {
-        puts += work.puts
-        putBytes += work.putBytes
-        deletes += work.deletes
-        ranges += work.ranges
-        if work.operations > 1 { transactions += 1 }
     }
 }
 

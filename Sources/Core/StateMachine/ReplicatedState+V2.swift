@@ -8,17 +8,17 @@ import StoreV2
 /// Requests of the v2 store, and the members' place in it. Up to 3.5 a cluster keeps its members in this store, and every change of them has
 /// an index there. So all of them are applied here too, or the indexes that clients see would differ between members.
 extension ReplicatedState {
-    struct AppliedV2 {
-        var event: V2Event?
-        var error: V2Error?
-        var notices: AppliedRequest.Notices = []
+    package struct AppliedV2 {
+        package var event: V2Event?
+        package var error: V2Error?
+        package var notices: AppliedRequest.Notices = []
     }
 
     /// Applies a request that stands in the log without an InternalRaftRequest around it (formats.md §2.7): attributes, the cluster's version and
     /// all v2 requests of releases up to 3.5.
     ///
     /// `unixTime`, in nanoseconds since 1970, is used for the seconds that the answer shows, and changes nothing.
-    mutating func apply(_ request: V2Request, unixTime: Int64) -> AppliedV2 {
+    package mutating func apply(_ request: V2Request, unixTime: Int64) -> AppliedV2 {
         assert(notices.isEmpty)
         if let version = request.clusterVersion {
             setClusterVersion(version)
@@ -41,7 +41,7 @@ extension ReplicatedState {
         }
         if let event = applied.event, Self.mayRevokeV2Access(event, in: v2) { v2.dismissWatchers() }
         // Rows end the checkpoint. A Go member cannot replay this entry, even if it has failed.
-        if configuration.bbolt.isKept, renewsV2Directories { v2.beginStoring() }
+        if configuration.keepsBbolt, renewsV2Directories { v2.beginStoring() }
         keepV2()
         return applied
     }
@@ -55,7 +55,7 @@ extension ReplicatedState {
 
     /// No member of 3.5 can be in a cluster of 3.6, and later Go members have no v2 API. The tree has the version as of the present entry, also
     /// in a replay.
-    var renewsV2Directories: Bool { (v2.clusterVersion ?? membership.version).map { $0 >= Version(3, 6) } ?? false }
+    package var renewsV2Directories: Bool { (v2.clusterVersion ?? membership.version).map { $0 >= Version(3, 6) } ?? false }
 
     /// Go members of 3.6 do not keep the index of the v2 store, and each of their `.snap` files has another. Members that start from these would
     /// give the same key different names and indexes. So the first key of a client gets the index of its log entry.
@@ -65,7 +65,7 @@ extension ReplicatedState {
     }
 
     /// Writes the changes of the v2 store. Until a client has used the API there are no rows: the log and the `.snap` file suffice.
-    mutating func keepV2() {
+    package mutating func keepV2() {
         if !v2.isStored {
             guard v2.hasClientData else { return }
             v2.beginStoring()
@@ -76,7 +76,7 @@ extension ReplicatedState {
     /// Whether an entry that the database has already must still be applied to the v2 store, because that one is of the `.snap` file.
     ///
     /// Such an entry changes nothing else.
-    mutating func replayV2(_ data: RawSpan, unixTime: Int64) {
+    package mutating func replayV2(_ data: RawSpan, unixTime: Int64) {
         assert(replaysV2)
         guard let request = CommittedRequest(decoding: data) else {
             guard let request = try? V2Request(decoding: data) else { return }
@@ -108,7 +108,7 @@ extension ReplicatedState {
 
     /// The text for a `.snap` file or for a snapshot message. From 3.6 on a Go member refuses one that has keys of clients. Ours read those
     /// from the database in any case, so that they are also left out where the text would take long to write.
-    func v2Snapshot(bytesMax: Int) -> (bytes: Bytes, hasKeys: Bool) {
+    package func v2Snapshot(bytesMax: Int) -> (bytes: Bytes, hasKeys: Bool) {
         var out = ByteBuffer()
         let hasKeys = isV2TextNeeded && v2.snapshotBytes <= bytesMax && v2.writeSnapshot(bytesMax: bytesMax, into: &out)
         if !hasKeys {
@@ -119,7 +119,7 @@ extension ReplicatedState {
     }
 
     /// A Go member of 3.5 may be in the cluster, which has the v2 keys from nowhere else.
-    var isV2TextNeeded: Bool { membership.version.map { $0 < Version(3, 6) } ?? true }
+    package var isV2TextNeeded: Bool { membership.version.map { $0 < Version(3, 6) } ?? true }
 }
 
 extension V2Request {

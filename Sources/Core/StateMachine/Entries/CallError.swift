@@ -57,15 +57,15 @@ package enum CallError: Error, Equatable, Sendable {
     /// etcd has no fixed text for this failure.
     case other(String)
 
-    static let timeout = CallError.grpc(.timeout)
-    static let requestTooLarge = CallError.grpc(.requestTooLarge)
-    static let noSpace = CallError.grpc(.noSpace)
-    static let corrupt = CallError.grpc(.corrupt)
-    static let noLeader = CallError.grpc(.noLeader)
-    static let notLeader = CallError.grpc(.notLeader)
-    static let badLeaderTransferee = CallError.grpc(.badLeaderTransferee)
+    package static let timeout = CallError.grpc(.timeout)
+    package static let requestTooLarge = CallError.grpc(.requestTooLarge)
+    package static let noSpace = CallError.grpc(.noSpace)
+    package static let corrupt = CallError.grpc(.corrupt)
+    package static let noLeader = CallError.grpc(.noLeader)
+    package static let notLeader = CallError.grpc(.notLeader)
+    package static let badLeaderTransferee = CallError.grpc(.badLeaderTransferee)
 
-    init(_ error: StoreError) {
+    package init(_ error: StoreError) {
         if let status = error.status {
             self = .grpc(status)
         } else if case .malformed(let error) = error {
@@ -75,7 +75,7 @@ package enum CallError: Error, Equatable, Sendable {
         }
     }
 
-    init(_ error: LeaseError) {
+    package init(_ error: LeaseError) {
         switch error {
         case .notFound: self = .grpc(.leaseNotFound)
         case .alreadyExists: self = .grpc(.leaseExist)
@@ -85,7 +85,7 @@ package enum CallError: Error, Equatable, Sendable {
         }
     }
 
-    init(_ error: AuthError) {
+    package init(_ error: AuthError) {
         switch error {
         case .refused(let status): self = .grpc(status)
         case .noPasswordUser: self = .other("auth: authentication failed, password was given for no password user")
@@ -93,7 +93,7 @@ package enum CallError: Error, Equatable, Sendable {
     }
 
     /// The gRPC status code.
-    var code: Int {
+    package var code: Int {
         switch self {
         case .grpc(let error): error.code
         case .malformed, .nameIsNoText: 13
@@ -111,7 +111,7 @@ package enum CallError: Error, Equatable, Sendable {
         }
     }
 
-    var text: String {
+    package var text: String {
         switch self {
         case .grpc(let error): error.text
         case .malformed(.truncated), .malformed(.lengthPastEnd): "grpc: error unmarshalling request: unexpected EOF"
@@ -136,4 +136,8 @@ package enum CallError: Error, Equatable, Sendable {
         case .invalid(let text), .unsupported(let text), .other(let text), .site(let text, _): text
         }
     }
+}
+
+package func decoded<M: WireMessage>(_ type: M.Type, _ span: RawSpan) throws(CallError) -> M {
+    do throws(WireError) { return try M(decoding: span) } catch { throw .malformed(error) }
 }

@@ -2,7 +2,7 @@ import EtcdBase
 import EtcdWire
 
 /// What a member tells the others in a further field of an AlarmRequest in the log. etcd and earlier releases skip the field, and apply the request alike.
-enum MemberNote: UInt8 {
+package enum MemberNote: UInt8, Sendable {
     /// With ACTIVATE: a member has raised this alarm, and no operator.
     case raisedByMember = 1
     /// With GET, which changes nothing: the steps of a `DefragmentationTurn`.
@@ -25,7 +25,7 @@ enum MemberNote: UInt8 {
         self.init(rawValue: UInt8(clamping: number))
     }
 
-    func append(to request: inout ByteBuffer) {
+    package func append(to request: inout ByteBuffer) {
         request.append(varint: UInt64(Self.field) << 3)
         request.append(varint: UInt64(rawValue))
     }

@@ -5,19 +5,28 @@ import MVCC
 import Storage
 
 /// What a member knows about space while it applies entries. It is not replicated, and no change of the data depends on it.
-struct SpaceNotes {
+package struct SpaceNotes {
     /// The revision of a retention period ago.
-    var revisionOfPeriodAgo: Int64 = 0
-    var turn = DefragmentationTurn()
+    package var revisionOfPeriodAgo: Int64 = 0
+    package internal(set) var turn = DefragmentationTurn()
 }
 
 /// The space quota (limits.tsv, "quota"), and who has raised the alarms.
 extension ReplicatedState {
     /// Whether a write that adds about `cost` bytes stays within the quota. The file may grow to twice the quota: large values leave gaps that
     /// only small ones can fill. A learner stores every write anyway, and so leaves the decision to the voters.
-    func fits(_ cost: Int64) -> Bool { !isDiskLow && (isLearner || fitsQuota(cost)) }
+    package func fits(_ cost: Int64) -> Bool { !isDiskLow && (isLearner || fitsQuota(cost)) }
 
-    func fitsQuota(_ cost: Int64) -> Bool {
+    /// The same for a put. It is `mutating` only so that the caller does not copy the state.
+    package mutating func fits(_ put: Etcdserverpb.PutRequest.View) -> Bool { fits(Quota.cost(ofPut: put)) }
+
+    /// The cost of the transaction in `plan`, if it has a put and does not fit or an alarm is raised. It is `mutating` for the same reason.
+    package mutating func costOfTxnIfShort() -> Int64? {
+        let cost: Int64 = Quota.cost(of: plan)
+        return cost > 0 && (!alarms.isEmpty || !fits(cost)) ? cost : nil
+    }
+
+    package func fitsQuota(_ cost: Int64) -> Bool {
         let quota = configuration.quotaBytes
         // A burst of writes can take the file past a small quota's limit sooner than the member can shrink it.
         let grace: Int64 = configuration.defragmentsByItself ? 64 << 20 : 0
@@ -25,20 +34,20 @@ extension ReplicatedState {
     }
 
     /// Requires a quota.
-    func fitsFile(_ cost: Int64) -> Bool { (store.backend.sizeBytes + cost) / 2 < max(configuration.quotaBytes, Self.smallFileBytes) }
+    package func fitsFile(_ cost: Int64) -> Bool { (store.backend.sizeBytes + cost) / 2 < max(configuration.quotaBytes, Self.smallFileBytes) }
 
     /// No gaps matter in a file of this size.
     private static let smallFileBytes: Int64 = 1 << 20
 
     /// `--auto-compaction-retention` has given up the history before this revision. Nil: all of that is compacted.
-    var expiredRevision: Int64? {
+    package var expiredRevision: Int64? {
         let revision =
             if case .revision(let count) = configuration.autoCompaction { store.currentRevision - count } else { space.revisionOfPeriodAgo }
         return revision > max(1, store.compactRevision) ? revision : nil
     }
 
     /// A compaction that is allowed, or under way, may bring the data below the quota.
-    var mayGainRoom: Bool { !isDiskLow && (expiredRevision != nil || store.isCompacting) }
+    package var mayGainRoom: Bool { !isDiskLow && (expiredRevision != nil || store.isCompacting) }
 
     /// Whether a write that exceeds the quota when it is applied is no reason for the alarm yet. New writes wait for the compaction, so only those
     /// that were under way come on top, and those of members with a larger quota.
@@ -48,7 +57,7 @@ extension ReplicatedState {
 
     /// The raised alarms that wait for an operator: those whose entry has no `MemberNote.raisedByMember`. While any alarm is raised, the database
     /// has a row for them, with the member's id in 8 bytes and the kind in 4 for each, big-endian.
-    var heldAlarms: [Alarms.Alarm] {
+    package var heldAlarms: [Alarms.Alarm] {
         guard !alarms.isEmpty, let row = store.backend.value(.meta, key: MetaKey.heldAlarms.bytes) else { return [] }
         let rows = stride(from: 0, to: row.count - 11, by: 12).map { Array(row[$0..<$0 + 12]) }
         return alarms.all().filter { rows.contains($0.heldRow) }
@@ -62,7 +71,7 @@ extension ReplicatedState {
 
     /// At the start. An alarm that comes with etcd's data ends when it has no cause. Earlier releases stored no row, and left an alarm to the operator
     /// unless space was short. Their alarms keep that meaning. `room`: what has to be free.
-    mutating func adoptAlarms(room: Int64) {
+    package mutating func adoptAlarms(room: Int64) {
         if configuration.takesOverFromEtcd {
             setHeldAlarms([])
         } else if store.backend.value(.meta, key: MetaKey.heldAlarms.bytes) == nil {
@@ -77,5 +86,5 @@ extension Alarms.Alarm {
 }
 
 extension FixedWidthInteger {
-    var bigEndianBytes: [UInt8] { stride(from: bitWidth - 8, through: 0, by: -8).map { UInt8(truncatingIfNeeded: self >> $0) } }
+    package var bigEndianBytes: [UInt8] { stride(from: bitWidth - 8, through: 0, by: -8).map { UInt8(truncatingIfNeeded: self >> $0) } }
 }

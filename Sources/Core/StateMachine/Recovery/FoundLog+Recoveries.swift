@@ -6,7 +6,7 @@ import Raft
 extension FoundLog {
     /// Upstream etcd and earlier releases record no descent. If this log reaches back to their restore or forced start, the history is provisional
     /// until a later write of a client is replayed.
-    func noteRecoveryByOtherProgram(_ origin: Origin?, in memory: inout Sitepb.Memory) {
+    package func noteRecoveryByOtherProgram(_ origin: Origin?, in memory: inout Sitepb.Memory) {
         guard memory.descent == nil else { return }
         var descent: Descent = memory.descent(of: origin)
         let beginsWithRestore: Bool = base.term == Term(1) && origin?.rewoundAt ?? 0 != 0

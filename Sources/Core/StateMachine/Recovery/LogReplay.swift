@@ -23,7 +23,7 @@ package struct LogReplay: ~Copyable {
 
     /// Requires a log that begins at or before the position of the database, and whose terms do not descend.
     package init(_ log: FoundLog, engine: Engine, hashSeed: UInt64) throws(RecoveryError) {
-        var configuration = ReplicaConfiguration()
+        var configuration = ReplicatedState.Configuration()
         (configuration.memberID, configuration.clusterID) = (log.memberID, log.clusterID)
         // The member's flags are unknown. It has checked these limits before it proposed anything.
         (configuration.quotaBytes, configuration.maxLearners) = (0, .max)

@@ -1,0 +1,40 @@
+import Auth
+import Cluster
+import EtcdBase
+import EtcdWire
+import Lease
+import MVCC
+import StateMachine
+
+/// The queries that read no keys.
+extension ReplicatedState {
+    /// Writes the answer to a request that passed its checks before. Nothing is written if it fails.
+    ///
+    /// The request is in `block`. The permissions of `user` are checked here, as of the state that is read.
+    mutating func read(
+        _ request: Request, by user: AuthenticatedUser?, in block: RawSpan, stamp: ResponseStamp, into out: inout ByteBuffer
+    ) throws(CallError) {
+        let message = block.subscripted(request.range)
+        switch request.method {
+        case .memberList:
+            try requireUser(user)
+            let (header, members) = (membershipHeader(stamp), membership.sorted.map(\.message))
+            Etcdserverpb.MemberListResponse.with { ($0.header, $0.members) = (header, members) }.encode(into: &out)
+        case .leaseLeases:
+            try requireUser(user)
+            let (header, leases) = (header(stamp), lessor.list())
+            let access = auth.leaseAccess(user)
+            for lease in leases { try checkLeaseKeys(lease, .read, access) }
+            let statuses = leases.map { id in Etcdserverpb.LeaseStatus.with { $0.id = id.rawValue } }
+            Etcdserverpb.LeaseLeasesResponse.with { ($0.header, $0.leases) = (header, statuses) }.encode(into: &out)
+        case .peerDowngradeEnabled:
+            out.append(membership.downgradeTarget != nil ? "true" : "false")
+        case .probeLinearizable, .probeSerializable:
+            break
+        case .authStatus, .userGet, .userList, .roleGet, .roleList:
+            try auth.tellUsers(request.method, message, to: user, header: header(stamp), into: &out)
+        default:
+            preconditionFailure("\(request.method) is no query")
+        }
+    }
+}

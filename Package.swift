@@ -54,13 +54,12 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
             "ConfdTemplates", "CEtcdSystem",
         ]
     ),
-    (6, "Replica", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "StateMachine"]),
+    (6, "Safeguards", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Auth", "StoreV2", "StateMachine"]),
     (
         6, "Offline",
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "CommandLine", "MVCC", "Cluster", "StoreV2", "DataFiles", "MemberFlags",
-            "StateMachine",
-            "Archives", "CEtcdSystem",
+            "StateMachine", "Archives", "CEtcdSystem",
         ]
     ),
     (
@@ -70,21 +69,7 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
             "Exports", "CConsoleFiles", "CEtcdOpenSSL", "CEtcdSystem",
         ]
     ),
-    (
-        7, "Simulation",
-        ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "StateMachine", "Replica", "Exploration"]
-    ),
-    (
-        7, "Peer",
-        ["EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdHTTP", "Cluster", "DataFiles", "StateMachine", "Replica", "CEtcdSystem"]
-    ),
-    (
-        7, "MemberPages",
-        [
-            "EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "EtcdHTTP", "CommandLine", "Cluster", "StoreV2", "Service", "StateMachine", "Replica",
-            "APIV2",
-        ]
-    ),
+    (7, "Replica", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "StateMachine", "Safeguards"]),
     (
         7, "Proxy",
         [
@@ -103,8 +88,7 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
         7, "EtcdutlCommands",
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "CommandLine", "MVCC", "Cluster", "StoreV2", "DataFiles", "MemberFlags",
-            "StateMachine",
-            "Archives", "Kubernetes", "Offline", "CEtcdSystem",
+            "StateMachine", "Archives", "Kubernetes", "Offline", "CEtcdSystem",
         ]
     ),
     (
@@ -117,16 +101,27 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
         ]
     ),
     (
-        8, "Member",
+        8, "Simulation",
+        [
+            "EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "StateMachine", "Safeguards", "Replica",
+            "Exploration",
+        ]
+    ),
+    (8, "Peer", ["EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdHTTP", "Cluster", "DataFiles", "Replica", "CEtcdSystem"]),
+    (
+        8, "MemberPages",
+        ["EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "EtcdHTTP", "CommandLine", "Cluster", "StoreV2", "Service", "Replica", "APIV2"]
+    ),
+    (
+        9, "Member",
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdCoordination", "EtcdHTTP", "CommandLine", "MVCC", "Cluster", "Auth",
-            "StoreV2", "DataFiles", "Gateway", "MemberFlags", "Service", "StateMachine", "Replica", "APIV2", "Discovery", "Peer", "MemberPages",
-            "Console",
-            "Pods", "CEtcdSystem", "CStacks",
+            "StoreV2", "DataFiles", "Gateway", "MemberFlags", "Service", "StateMachine", "Safeguards", "Replica", "APIV2", "Discovery", "Peer",
+            "MemberPages", "Console", "Pods", "CEtcdSystem", "CStacks",
         ]
     ),
     (
-        9, "DiscoveryService",
+        10, "DiscoveryService",
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "StoreV2", "EtcdClientCore", "MemberFlags", "Service", "APIV2",
             "Member", "CEtcdSystem",
@@ -137,8 +132,8 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
 // The folders of `Sources`, and the modules in each. Beside them are `CLibraries`, `Executables` and `Scripts`.
 let sourceFolders: [String: [String]] = [
     "Core": [
-        "EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "StateMachine", "Replica", "Simulation",
-        "Exploration",
+        "EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "StateMachine", "Safeguards", "Replica",
+        "Simulation", "Exploration",
     ],
     "Platform": ["EtcdPlatform", "EtcdHTTP", "CommandLine", "Service", "Gateway"],
     "Client": ["EtcdCoordination", "EtcdClientCore", "Etcd"],
@@ -185,17 +180,18 @@ let tests: [(name: String, dependencies: [String])] = [
     ("StoreV2Tests", ["EtcdBase", "EtcdWire", "Storage", "StoreV2"]),
     (
         "ReplicaTests",
-        ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "StateMachine", "Replica", "TestSupport"]
+        [
+            "EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "StateMachine", "Safeguards", "Replica",
+            "TestSupport",
+        ]
     ),
+    ("SafeguardsTests", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "StateMachine", "Safeguards"]),
     ("PlatformTests", ["EtcdBase", "EtcdPlatform", "CEtcdSystem", "TestSupport"]),
     ("DataFilesTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "DataFiles", "CEtcdSystem", "TestSupport"]),
     ("HTTPTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CEtcdNGHTTP2", "CEtcdSystem", "TestSupport"]),
     (
         "PeerTests",
-        [
-            "EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "EtcdHTTP", "Cluster", "DataFiles", "StateMachine", "Replica", "Peer", "CEtcdSystem",
-            "TestSupport",
-        ]
+        ["EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "EtcdHTTP", "Cluster", "DataFiles", "Replica", "Peer", "CEtcdSystem", "TestSupport"]
     ),
     ("ClientTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "EtcdClientCore", "CEtcdSystem"]),
     ("EtcdTests", ["EtcdBase", "EtcdWire", "EtcdHTTP", "EtcdClientCore", "Etcd"]),
@@ -224,17 +220,14 @@ let tests: [(name: String, dependencies: [String])] = [
     ),
     (
         "SimulationTests",
-        [
-            "EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "StoreV2", "StateMachine", "Replica", "Simulation", "Exploration",
-            "TestSupport",
-        ]
+        ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "StoreV2", "Replica", "Simulation", "Exploration", "TestSupport"]
     ),
     // Holds the code against the tables of Tests/Contract.
     (
         "ContractTests",
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdHTTP", "CommandLine", "MVCC", "Cluster", "Lease", "Gateway",
-            "MemberFlags", "Service", "StateMachine", "Replica", "Peer", "MemberPages", "Member", "Proxy", "EtcdutlCommands", "EtcdctlCommands",
+            "MemberFlags", "Service", "Replica", "Peer", "MemberPages", "Member", "Proxy", "EtcdutlCommands", "EtcdctlCommands",
         ]
     ),
     ("ProjectTests", []),
@@ -251,7 +244,7 @@ let tests: [(name: String, dependencies: [String])] = [
 let testFolders: [String: [String]] = [
     "Core": [
         "BaseTests", "WireTests", "RaftTests", "StorageTests", "MVCCTests", "ClusterTests", "LeaseTests", "AuthTests", "StoreV2Tests", "ReplicaTests",
-        "SimulationTests", "ExplorationTests",
+        "SafeguardsTests", "SimulationTests", "ExplorationTests",
     ],
     "Platform": ["PlatformTests", "HTTPTests", "CommandLineTests", "ServiceTests", "GatewayTests"],
     "Client": ["CoordinationTests", "ClientTests", "EtcdTests"],

@@ -3,6 +3,7 @@ import EtcdBase
 import Lease
 import MVCC
 import Raft
+import Safeguards
 import StateMachine
 import Storage
 
@@ -20,7 +21,7 @@ extension Replica {
         proposeLogins(into: &effects)
         try exchangeWithRaft(into: &effects)
         watchDisk(into: &effects)
-        space.watchDisks(raft, &state, now: now)
+        watchDiskSpace()
         tendSites(into: &effects)
         tendQuotas(into: &effects)
         admitEarlyRequests(into: &effects)
@@ -93,7 +94,7 @@ extension Replica {
         consider(proposals.nextDeadline)
         consider(reads.nextDeadline)
         consider(longAnswers.hasWork && !isBacklogged ? now : nil)
-        consider(proposals.hasUnproposed || !space.alarms.due.isEmpty ? now : nil)
+        consider(proposals.hasUnproposed || space.hasProposals ? now : nil)
         consider(leaseCalls.nextDeadline)
         consider(leadership.nextDeadline)
         consider(state.store.needsCompactionTurn && !isInstalling && !isCompactionHeld ? now : nil)

@@ -4,6 +4,7 @@ import EtcdWire
 import Lease
 import MVCC
 import Raft
+import Safeguards
 import StateMachine
 import Storage
 
@@ -12,11 +13,11 @@ import Storage
 /// `step` takes one input. `flush` closes a turn, so that all requests of the turn share its costs. Both add to `Effects`, which the
 /// driver carries out: clocks, files, sockets and threads are its business. The replica's thread owns this value; there are no locks.
 ///
-/// Each part below holds the state of one topic. Some parts, such as `reads`, change only through their own methods. Others, such as
-/// `snapshots` and `history`, are records whose fields the extensions of `Replica` assign. An extension is in the folder of its topic.
-/// `Replica+Parts.swift` lists the calls of a turn and the deadlines.
+/// Each part below holds the state of one topic. The parts from `Safeguards`, and some others such as `usage` and `reads`, change only through their
+/// own methods. Others, such as `snapshots` and `leadership`, are records whose fields the extensions of `Replica` assign. An extension is in the
+/// folder of its topic. `Replica+Parts.swift` lists the calls of a turn and the deadlines.
 package struct Replica: ~Copyable {
-    /// The settings. Only `quotaBytes`, `origin` and `bbolt` change at run time, and only in this file. Some parts copy the fields that they read
+    /// The settings. Only `quotaBytes` and `origin` change at run time, and only in this file. Some parts copy the fields that they read
     /// (`ReplicaConfiguration+Parts.swift`).
     private(set) var configuration: ReplicaConfiguration
     /// The membership that the flags describe. Nil once it has been compared with the stored membership.
@@ -66,7 +67,9 @@ package struct Replica: ~Copyable {
     var jobs = JobTracking()
     var compactions: CompactionTracking
     /// What keeps the database within its quota, and its file small.
-    var space: SpaceTracking
+    var space: SpaceTracking<WaitingRequest>
+    /// What keeps a rollback to upstream etcd possible.
+    var rollback: RollbackTracking
     /// Raft snapshots: this member's own, those that it sends, and the one that it receives.
     var snapshots: SnapshotTracking
 
@@ -128,10 +131,11 @@ package struct Replica: ~Copyable {
         compactions = CompactionTracking(configuration.autoCompaction, now: now)
         snapshots = SnapshotTracking(index: self.state.applied)
         leadership = Leadership(now: now)
-        history = HistoryWatch(configuration)
-        corruption = CorruptionMonitor(configuration, now: now)
-        space = SpaceTracking(alarms: AlarmProposals(timeout: configuration.requestTimeout))
-        sites = SiteTracking(configuration)
+        history = HistoryWatch(configuration.history, origin: configuration.origin, memory: configuration.siteMemory)
+        corruption = CorruptionMonitor(configuration.corruption, now: now)
+        space = SpaceTracking(configuration.space, waitingBytesMax: EarlyRequests.bytesMax)
+        rollback = RollbackTracking(configuration.bbolt)
+        sites = SiteTracking(configuration.sites, memory: configuration.siteMemory)
         commitNews = CommitNews(wait: configuration.commitNewsWait)
         meter = RequestMeter(clock: configuration.stopwatch)
         usage = UsageTracking(sliceEffort: configuration.scanSliceEffort, now: now)
@@ -261,7 +265,7 @@ package struct Replica: ~Copyable {
         case .appendsBegin(let member): appendsBegin(from: member)
         case .receiving(let member): noteReceiving(from: member)
         case .adopted(let origin):
-            history.isOpen = true
+            history.adopt(origin)
             configuration.origin = origin
             updateStateConfiguration()
             weighDisputes(into: &effects)
@@ -276,11 +280,11 @@ package struct Replica: ~Copyable {
             case .history: watches.hub.sliceReturned()
             case .leaseKeys(let listing): leaseCalls.finish(listing, effects.responses)
             }
-        case .checkpointEnded(let reason): configuration.bbolt = configuration.bbolt.isRollbackWanted ? .ended(reason: reason) : .off
-        case .checkpointSizes(let sizes): commits.checkpoint = sizes
+        case .checkpointEnded(let reason): rollback.checkpointEnded(reason: reason)
+        case .checkpointSizes(let sizes): rollback.note(sizes)
         case .diskSpace(let isLow):
             raft.reportDisk(isLow: isLow)
-            space.watchDisks(raft, &state, now: self.now)
+            watchDiskSpace()
         case .tick: break
         }
     }
@@ -359,21 +363,13 @@ extension Replica {
     mutating func exchangeWithRaft(into effects: inout Effects) throws(DamagedDatabase) {
         reads.requestIndex(from: &raft, deadline: now + configuration.requestTimeout)
         if leaseLeadership.isConfirmationWanted { leaseLeadership.confirm(with: &raft, now: now) }
-        if !space.alarms.due.isEmpty { proposeAlarms() }
+        if space.hasProposals { proposeAlarms() }
         proposeToRaft(into: &effects)
         while true {
             raft.takeOutput(into: &output)
             if output.isEmpty { break }
             for refusal in output.refusals {
-                guard refusal.isContradiction else {
-                    warnOfPeer(refusal.description, into: &effects)
-                    continue
-                }
-                sites.doubt(refusal.from)
-                if case .commitBeyondLog = refusal.reason, !sites.isInUse { history.abstainsUntil = now + configuration.patience.scaled(by: 2) }
-                history.disputes.noteContradiction(refusal.description, by: refusal.from, term: raft.term, now: now)
-                history.isOpen = true
-                weighDisputes(into: &effects)
+                if refusal.isContradiction { noteContradiction(refusal, into: &effects) } else { warnOfPeer(refusal.description, into: &effects) }
             }
             handOverMessages(into: &effects)
             handOverEntries(into: &effects)
@@ -414,7 +410,7 @@ extension Replica {
     private mutating func handOverEntries(into effects: inout Effects) {
         defer { forgetOffered() }
         guard var write = output.write else { return }
-        if configuration.bbolt.isKept { commitAhead(in: &write) }
+        if rollback.isKept { commitAhead(in: &write) }
         let entries = output.entries
         output.entries = []
         if let snapshot = output.snapshot {

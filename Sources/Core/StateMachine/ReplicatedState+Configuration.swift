@@ -35,10 +35,6 @@ extension ReplicatedState {
         package var tokenLifetime: Interval = .seconds(300)
         /// The member has a root password.
         package var demandsLogin: Bool = false
-        package var maxRequestBytes: Int = 1_572_864
-        package var disarmsSpaceAlarm: Bool = true
-        package var electionTicks: Int = 10
-        package var patience: Interval = .seconds(3)
 
         package init() {}
     }

@@ -2,6 +2,7 @@ import EtcdBase
 import EtcdWire
 import Raft
 import Replica
+import Safeguards
 import Testing
 
 /// Earlier releases have logged requests as their clients encoded them.

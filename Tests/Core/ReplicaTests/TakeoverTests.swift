@@ -3,6 +3,7 @@ import EtcdBase
 import EtcdWire
 import Raft
 import Replica
+import Safeguards
 import Testing
 
 /// Members 1 to 3 vote at `east`, and 4 to 6 are the standby at `west`.

@@ -4,6 +4,7 @@ import EtcdWire
 import MVCC
 import Raft
 import Replica
+import Safeguards
 import StateMachine
 import Storage
 

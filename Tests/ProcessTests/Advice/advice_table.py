@@ -23,7 +23,7 @@ SOURCES = {
     "Core/Replica/State/Replica+Recovery.swift": OF_A_START,
     "Core/StateMachine/Recovery/FoundLog*.swift": OF_A_START,
     "Core/Replica/Database/LostDatabaseReminder.swift": OF_A_START,
-    "Core/Replica/Sites/SiteTracking+Greetings.swift": OF_A_START,
+    "Core/Safeguards/Sites/SiteTracking+Fence.swift": OF_A_START,
     "Tools/Doctor/Diagnosis*.swift": OF_DOCTOR,
 }
 UNTESTED, NO_ADVICE = "untested: ", "no advice: "

@@ -2,6 +2,7 @@ import Cluster
 import EtcdBase
 import EtcdWire
 import Raft
+import Safeguards
 import StateMachine
 import Storage
 
@@ -62,10 +63,6 @@ extension Replica {
         monitors.autoPromotion = configuration.autoPromotionDelay.map { AutoPromotion(after: $0) }
         recallRevisionTimes()
         state.adoptAlarms(room: space.roomToDisarm(state))
-        sites.refresh(state, joined: published.joined)
-        if sites.isBehind, published.joined.isEmpty { published.joined = sites.memory.members.map(ClusterMember.init) }
-        var none: Effects = Effects(loops: 0)
-        refreshSites(into: &none)
-        sites.surveys.awaitsFirst = sites.isInUse && !status.isFenced && state.membership.members.values.contains { !$0.site.isEmpty }
+        beginSites()
     }
 }

@@ -4,6 +4,7 @@ import EtcdWire
 import Lease
 import MVCC
 import Raft
+import Safeguards
 import StateMachine
 import Storage
 
@@ -32,7 +33,7 @@ extension Replica {
         do throws(GRPCError) {
             target = try DowngradeRules.target(message.version)
             // A script for a rollback lowers the version first, and need not know that it has never risen.
-            if configuration.bbolt.isRollbackWanted, target == Version(3, 5), target == state.membership.version,
+            if rollback.bbolt.isRollbackWanted, target == Version(3, 5), target == state.membership.version,
                 state.membership.downgradeTarget == nil
             {
                 return responses.answer(read.request.ticket, state.downgradeResponse(stamp))

@@ -4,6 +4,7 @@ import EtcdWire
 import Lease
 import MVCC
 import Raft
+import Safeguards
 import StateMachine
 import Storage
 
@@ -11,13 +12,17 @@ import Storage
 ///
 /// A change is validated when it is applied, by every member alike. One that fails has no effect, in Raft neither (formats.md §2.7).
 extension Replica {
-    mutating func applyConfigurationChange(_ entry: Entry, into effects: inout Effects) {
+    mutating func applyConfigurationChange(_ entry: Entry, into effects: inout Effects) -> EntryOutcome {
         let change: ConfigurationChange
         // Every member reads the same bytes, so that all of them skip an entry that cannot be decoded.
         do throws(RaftError) { change = try ConfigurationChange(decoding: entry.data, kind: entry.kind) } catch {
-            return applyNothing(id: 0, entry, into: &effects)
+            applyNothing(id: 0, entry, into: &effects)
+            return .ignored
         }
-        if let takeover = change.takeover { return apply(takeover, entry, into: &effects) }
+        if let takeover = change.takeover {
+            apply(takeover, entry, into: &effects)
+            return .ignored
+        }
         // A change of several steps does not describe each member. No etcd makes one, or any other that leads to a joint configuration.
         let isSingle = change.changes.count == 1 && !change.isJoint
         let logged = isSingle ? LoggedChange(change.changes[0], context: change.context) : nil
@@ -32,12 +37,12 @@ extension Replica {
         }
         if refusal != nil { applyNothing(id: change.id, entry, into: &effects) }
         if refusal == nil, let logged { state.apply(logged, at: entry.index) }
-        if refusal == nil, history.isProvisional { confirmHistory(by: entry, into: &effects) }
-        guard !state.isReplayed(entry.index) else { return }
+        let outcome: EntryOutcome = refusal == nil ? .membershipChanged : .ignored
+        guard !state.isReplayed(entry.index) else { return outcome }
         if refusal == nil, let logged { state.noteSpares(after: logged, context: change.context) }
         if raft.confState != before { state.storeConfiguration(raft.confState) }
         if refusal == nil, case .remove(let id)? = logged { monitors.link(id, isUp: false, now: now) }
-        guard let waiter = proposals.take(change.id) else { return }
+        guard let waiter = proposals.take(change.id) else { return outcome }
         if let refusal {
             counted.noteRefusedPromotion(refusal, waiter)
             effects.refuseChange(waiter, refusal)
@@ -45,6 +50,7 @@ extension Replica {
             counted.notePromotion(waiter)
             answerChange(waiter, added: logged.flatMap { state.membership[$0.member] }, into: &effects)
         }
+        return outcome
     }
 
     /// Tells Raft of a second voter that has not started. During a replay the membership is ahead of Raft's configuration.

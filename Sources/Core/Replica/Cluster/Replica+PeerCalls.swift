@@ -4,6 +4,7 @@ import EtcdWire
 import Lease
 import MVCC
 import Raft
+import Safeguards
 import StateMachine
 import Storage
 
@@ -19,9 +20,9 @@ enum PeerCallPurpose {
     case version(round: UInt64)
     /// The number of a pending promotion.
     case promotion(UInt64)
-    /// The number of a `CorruptionMonitor.Comparison`.
+    /// The number of a comparison (`CorruptionMonitor.Step.ask`).
     case hash(comparison: UInt64)
-    /// The number of a `MemberSurveys.Survey`.
+    /// The number of a survey (`SiteOutput.questions`).
     case state(survey: UInt64)
 }
 
@@ -51,10 +52,8 @@ extension Replica {
         case .v2(let round): v2Answered(round, from: member, answer, into: &effects)
         case .version(let round): versionAnswered(round, from: member, answer)
         case .promotion(let promotion): promotionAnswered(promotion, answer, into: &effects)
-        case .hash(let comparison): corruption.answered(comparison, by: member, answer, raft)
-        case .state(let survey):
-            guard let theirs = sites.surveys.answered(survey, by: member, answer) else { return }
-            take(.greeting(theirs), from: member, isConfirmed: true, into: &effects)
+        case .hash(let comparison): corruption.answered(comparison, by: member, answer.successfulBody, raft)
+        case .state(let survey): surveyAnswered(survey, by: member, answer, into: &effects)
         }
     }
 }

@@ -3,6 +3,7 @@ import EtcdBase
 import EtcdWire
 import MVCC
 import Raft
+import Safeguards
 import StateMachine
 import Storage
 import StoreV2
@@ -14,17 +15,11 @@ import StoreV2
 /// comes in this way is checked like a client's request before it goes on to the leader: what is in the log, every member applies.
 extension Replica {
     mutating func receive(_ messages: [Message], isConfirmed: Bool, into effects: inout Effects) {
-        if sites.membershipVersion != state.membershipVersion { refreshSites(into: &effects) }
+        refreshSitesIfOutdated(into: &effects)
         if isConfirmed, !monitors.promotions.underWay.isEmpty { monitors.promotions.noteAnswers(messages, now: now) }
         let removed = state.membership.removed
         for message in messages where removed.isEmpty || !removed.contains(message.from) {
-            if message.term == Term(1), let note = message.siteNote {
-                take(note, from: message.from, isConfirmed: isConfirmed, into: &effects)
-                continue
-            }
-            if sites.isInUse, !sites.admits(message, isConfirmed: isConfirmed, term: raft.term, hearsLeader: hearsLeader) { continue }
-            let leads: Bool = message.kind == .heartbeat || message.kind == .append
-            if history.isOpen, history.disputes.ignores(message.from, term: message.term, leads: leads, now: now) { continue }
+            guard passesSafeguards(message, isConfirmed: isConfirmed, into: &effects) else { continue }
             if isConfirmed || message.kind != .proposal {
                 raft.step(message, isConfirmed: isConfirmed)
             } else {

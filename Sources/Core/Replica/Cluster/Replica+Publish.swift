@@ -4,6 +4,7 @@ import EtcdWire
 import Lease
 import MVCC
 import Raft
+import Safeguards
 import StateMachine
 import Storage
 
@@ -47,7 +48,7 @@ extension Replica {
     mutating func publishPeers(into effects: inout Effects) {
         let isDue: Bool = history.isPublicationDue || published.status.leader != raft.leader
         guard isDue || published.membershipVersion != state.membershipVersion || published.sources?.siteVersion != sites.version else { return }
-        history.isPublicationDue = false
+        history.notePublication()
         published.membershipVersion = state.membershipVersion
         published.members = state.membership.sorted
         let isJoining = state.membership[configuration.memberID] == nil
@@ -56,7 +57,7 @@ extension Replica {
         let joined: [ClusterMember] = published.joined
         let logged: [ClusterMember] = published.members.filter { member in !sites.isBehind || !joined.contains { $0.id == member.id } }
         let others = (logged + joined).filter { $0.id != configuration.memberID }
-        let own: MemberHistory = ownHistory
+        let own: MemberHistory = history.own(historyFacts)
         var list = PeerList(members: others.map { PeerList.Peer(id: $0.id, peerURLs: $0.peerURLs) }, removed: own.removed ?? [], isJoining: isJoining)
         list.history = own
         guard list != published.peers else { return }
@@ -82,7 +83,7 @@ extension Replica {
         (current.isElecting, current.isLeaderless) = (sources.isElecting, sources.isLeaderless)
         (current.isDiskStalled, current.isLeftBehind) = (sources.isDiskStalled, sources.isLeftBehind)
         (current.membersOfOtherOrigin, current.isDiskLow, current.service) = (sources.membersOfOtherOrigin, sources.isDiskLow, status)
-        (current.takeover, current.takeoverPhase) = (sites.known.last(where: \.confirmed), sites.phase)
+        (current.takeover, current.takeoverPhase) = (sites.lastConfirmed, sites.phase)
         current.isInSplitBrain = sources.isInSplitBrain
         current.clusterVersion = state.membership.version
         current.maxClusterVersion = configuration.maxClusterVersion

@@ -4,6 +4,7 @@ import EtcdWire
 import Lease
 import MVCC
 import Raft
+import Safeguards
 import StateMachine
 import Storage
 
@@ -15,11 +16,6 @@ struct CommitTracking {
     var rareWrites: RareWrites = .init()
     /// The database's `EntryMark` is the latest possible one up to here.
     var marked = LogIndex.zero
-    /// With `--keep-bbolt`.
-    var checkpoint: CheckpointSizes?
-    /// An entry was applied that upstream etcd must not replay.
-    var isCheckpointDue: Bool = false
-    var ambiguousEntry: AmbiguousEntry?
 }
 
 /// Hands writes to the database. When the database has them, raft snapshots shorten the log.
@@ -27,8 +23,8 @@ extension Replica {
     mutating func commitIfDue(into effects: inout Effects) {
         guard !isInstalling else { return }
         startSnapshotIfDue(into: &effects)
-        if commits.isCheckpointDue, commits.inFlight < configuration.commitsInFlight {
-            commits.isCheckpointDue = false
+        if rollback.isCheckpointDue, commits.inFlight < configuration.commitsInFlight {
+            rollback.checkpointBegan()
             sealOpenBatch(isFinal: true, into: &effects)
         }
         let open = state.store.backend.openOperations
@@ -99,7 +95,7 @@ extension Replica {
         guard state.applied > state.consistentIndex,
             state.applied.rawValue - snapshots.own.index.rawValue > configuration.snapshotCount
                 || raft.logBytes - snapshots.own.logBytes > min(configuration.logBytesMax, bytesMax)
-                || configuration.bbolt.isKept && hasNewMembers || isSnapshotDueForAmbiguousEntry,
+                || rollback.isKept && hasNewMembers || isSnapshotDueForAmbiguousEntry,
             snapshots.own.underWay == nil, !snapshots.receiving.hasArrived
         else { return }
         // The file shortens the log, from which v2 keys of a Go member's directory could be had until now.

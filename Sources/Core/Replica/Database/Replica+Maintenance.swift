@@ -5,6 +5,7 @@ import EtcdWire
 import Lease
 import MVCC
 import Raft
+import Safeguards
 import StateMachine
 import Storage
 
@@ -88,7 +89,7 @@ extension Replica {
         response.downgradeInfo = downgrade
         response.storageVersion = state.reportedStorageVersion?.description ?? ""
         response.rollback = rollbackOutlook?.text ?? ""
-        response.standbys = sites.standbys(raft, applied: state.applied, revision: state.store.currentRevision, now: now)
+        response.standbys = standbys
         response.errors = state.alarms.all().map { alarm in
             (alarm.member == .zero ? "" : "memberID:\(alarm.member) ") + "alarm:\(alarm.name ?? String(alarm.kind)) "
         }
@@ -159,7 +160,9 @@ extension Replica {
         switch kind {
         case .exportForPeer: return exportFinished(job, result, into: &effects)
         case .install: return installationFinished(job, result, into: &effects)
-        case .comparison(let number, let inputs): return corruption.hashed(number, result, inputs)
+        case .comparison(let number, let inputs):
+            let hash: UInt32? = if case .hash(let hash) = result { hash } else { nil }
+            return corruption.hashed(number, hash, inputs)
         case .compact(let revision):
             // If the new database needs this compaction, it has a job of its own for it.
             guard jobs.isOfStore(job) else { return }

@@ -4,6 +4,7 @@ import EtcdWire
 import Lease
 import MVCC
 import Raft
+import Safeguards
 import StateMachine
 import Storage
 import StoreV2
@@ -275,7 +276,9 @@ extension Replica {
         }
         precondition(arrival.snapshot.index > state.applied, "Raft accepts only snapshots that are ahead of this member")
         snapshots.receiving.arrived = nil
-        let loader = DatabaseLoader(configuration: configuration.state, snapshot: arrival.snapshot, hashSeed: random.next(), now: now)
+        var settings: ReplicatedState.Configuration = configuration.state
+        settings.keepsBbolt = rollback.isKept
+        let loader = DatabaseLoader(configuration: settings, snapshot: arrival.snapshot, hashSeed: random.next(), now: now)
         let job = jobs.start(.install(file: arrival.file, index: arrival.snapshot.index, loader), waiter: nil, into: &effects)
         snapshots.receiving.installing = (job, arrival.snapshot)
     }

@@ -3,6 +3,7 @@ import EtcdBase
 import EtcdWire
 import MVCC
 import Raft
+import Safeguards
 import StateMachine
 
 extension Request {

@@ -4,6 +4,7 @@ import EtcdWire
 import Lease
 import MVCC
 import Raft
+import Safeguards
 import Storage
 
 /// What one or more steps of the replica want done. The values say in which order: work of one kind is done in the order given, and

@@ -47,6 +47,9 @@ package enum PeerAnswer: Sendable, Equatable {
     case status(Int, String)
     /// The connection failed, or the answer was lost or too late.
     case unreachable(String)
+
+    /// Nil unless the status was 200.
+    var successfulBody: Bytes? { if case .body(let body) = self { body } else { nil } }
 }
 
 /// The members to connect to, and the members whose messages are ignored.

@@ -1,5 +1,6 @@
 import Cluster
 import EtcdBase
+import Safeguards
 import StateMachine
 
 // What the replica's parts keep of `ReplicaConfiguration`, which describes the fields. None keeps all of it (CONTRIBUTING H29).
@@ -26,55 +27,35 @@ extension ReplicaConfiguration {
         part.storesLeaseCheckpoints = storesLeaseCheckpoints
         part.tokenLifetime = tokenLifetime
         part.demandsLogin = rootPasswordHash != nil
-        part.maxRequestBytes = maxRequestBytes
-        part.disarmsSpaceAlarm = disarmsSpaceAlarm
-        part.electionTicks = electionTicks
-        part.patience = patience
         return part
     }
-}
 
-extension SiteTracking {
-    struct Configuration {
-        let clusterID: ClusterID
-        let memberID: MemberID
-        let site: String
-        let neverLeads: Bool
-        let electionTicks: Int
-        let electionTimeout: Interval
-        let leaderSilenceMin: Interval
-        let patience: Interval
-        /// The command with which an operator keeps this member's data.
-        let keepCommand: String
+    var history: HistoryWatch.Configuration { .init(memberID: memberID, directory: directory, patience: patience, keepCommand: keepCommand) }
 
-        init(_ all: ReplicaConfiguration) {
-            keepCommand = "etcdctl \(all.clientURLs.first.map { "--endpoints=\($0) " } ?? "")cluster keep"
-            clusterID = all.clusterID
-            memberID = all.memberID
-            site = all.site
-            neverLeads = all.neverLeads
-            electionTicks = all.electionTicks
-            electionTimeout = all.electionTimeout
-            leaderSilenceMin = all.leaderSilenceMin
-            patience = all.patience
-        }
+    var sites: SiteTracking.Configuration {
+        var part = SiteTracking.Configuration(
+            clusterID: clusterID, memberID: memberID, electionTicks: electionTicks, electionTimeout: electionTimeout,
+            leaderSilenceMin: leaderSilenceMin, patience: patience)
+        part.site = site
+        part.neverLeads = neverLeads
+        part.keepCommand = keepCommand
+        return part
     }
-}
 
-extension CorruptionMonitor {
-    struct Configuration {
-        let memberID: MemberID
-        let corruptCheckInterval: Interval?
-        let compactHashCheckInterval: Interval?
-        let electionTicks: Int
-        let patience: Interval
-
-        init(_ all: ReplicaConfiguration) {
-            memberID = all.memberID
-            corruptCheckInterval = all.corruptCheckInterval
-            compactHashCheckInterval = all.compactHashCheckInterval
-            electionTicks = all.electionTicks
-            patience = all.patience
-        }
+    var corruption: CorruptionMonitor.Configuration {
+        var part = CorruptionMonitor.Configuration(memberID: memberID, electionTicks: electionTicks, patience: patience)
+        part.initialCorruptCheck = initialCorruptCheck
+        part.corruptCheckInterval = corruptCheckInterval
+        part.compactHashCheckInterval = compactHashCheckInterval
+        return part
     }
+
+    var space: SpaceConfiguration {
+        SpaceConfiguration(
+            maxRequestBytes: maxRequestBytes, disarmsSpaceAlarm: disarmsSpaceAlarm, electionTicks: electionTicks, patience: patience,
+            requestTimeout: requestTimeout)
+    }
+
+    /// The command with which an operator keeps this member's data.
+    private var keepCommand: String { "etcdctl \(clientURLs.first.map { "--endpoints=\($0) " } ?? "")cluster keep" }
 }

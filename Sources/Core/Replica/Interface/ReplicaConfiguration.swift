@@ -4,6 +4,7 @@ import EtcdWire
 import Lease
 import MVCC
 import Raft
+import Safeguards
 import StateMachine
 import Storage
 
@@ -17,6 +18,7 @@ package struct ReplicaConfiguration: Sendable {
     package var origin: Origin?
     /// The database was a Go member's until this start.
     package var takesOverFromEtcd: Bool = false
+    /// As at the start. `RollbackTracking` knows the present state.
     package var bbolt: BboltState = .off
     /// The release whose behaviour and formats we implement.
     package var version = Version(3, 6, 0)

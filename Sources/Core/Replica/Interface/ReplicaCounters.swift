@@ -5,6 +5,7 @@ import EtcdWire
 import Lease
 import MVCC
 import Raft
+import Safeguards
 import StateMachine
 import Storage
 import StoreV2
@@ -107,7 +108,7 @@ extension Replica {
         counters.openReaders = state.store.backend.openReaders
         counters.authRevision = state.auth.revision
         counters.quotas = quotas.reports
-        counters.standbys = sites.standbys(raft, applied: state.applied, revision: state.store.currentRevision, now: now)
+        counters.standbys = standbys
         counters.v2 = state.v2.activity
         counters.v2Watchers = state.v2.watcherCount
         return counters

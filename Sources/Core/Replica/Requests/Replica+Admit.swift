@@ -5,6 +5,7 @@ import EtcdWire
 import Lease
 import MVCC
 import Raft
+import Safeguards
 import StateMachine
 import Storage
 import StoreV2
@@ -82,7 +83,7 @@ extension Replica {
                 case .probeSerializable, .probeRoot: responses.finishMessage(request.ticket, from: responses.bytes.count)
                 }
             } catch {
-                if error == .noSpace, space.waitsForRoom(request, batch, state, now: now) { continue }
+                if error == .noSpace, waitsForRoom(request, batch) { continue }
                 if error == .earlyToken, !batch.hasWaited, !isLeaderless {
                     postpone(request, batch)
                 } else {

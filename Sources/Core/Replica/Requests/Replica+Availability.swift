@@ -2,6 +2,7 @@ import Cluster
 import EtcdBase
 import EtcdWire
 import Raft
+import Safeguards
 import StateMachine
 
 /// The requests of clients that come before the member has caught up with its cluster, in their order.
@@ -69,7 +70,7 @@ extension Replica {
     /// A member with data asks its peers before it serves, because the cluster may have been recovered while it was down.
     private var isAskingPeers: Bool {
         guard configuration.directory != nil, uptime < configuration.listeningTime, !isBlank else { return false }
-        return !historyEvidence.hasAskedPeers
+        return !history.hasAskedPeers(historyFacts, now: now)
     }
 
     /// The time since the start, counted in ticks, so that a frozen process does not use it up.
@@ -93,7 +94,7 @@ extension Replica {
         guard !early.hasCaughtUp else { return }
         let isCurrent = leadership.isAnnounced || isLeaderless && hasRunBefore && !history.isRefused
         early.hasCaughtUp =
-            isCurrent && !isListening && hasAllItAcknowledged && state.applied >= committedAtStart && !isWithoutDatabase && !sites.surveys.awaitsFirst
+            isCurrent && !isListening && hasAllItAcknowledged && state.applied >= committedAtStart && !isWithoutDatabase && !sites.awaitsFirstSurvey
             && !isAskingPeers
         // Some answers of peers count only once this member knows its members.
         if early.hasCaughtUp { weighDisputes(into: &effects) }

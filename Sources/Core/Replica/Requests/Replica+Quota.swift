@@ -5,6 +5,7 @@ import EtcdWire
 import Lease
 import MVCC
 import Raft
+import Safeguards
 import StateMachine
 import Storage
 
@@ -34,13 +35,11 @@ extension Replica {
             try state.checkTxn(access, in: message)
         }
         try checkMayPropose()
-        guard space.claims.take(now: now) else { throw .noSpace }
+        guard space.beginClaim(under: state.alarms, now: now) else { throw .noSpace }
         // The end of the alarms, the write and their return enter the log as one batch, so that no other write comes between them.
-        let raised: [Alarms.Alarm] = state.alarms.all(kind: Alarms.noSpace)
-        space.alarms.propose(.deactivate, raised, now: now)
         proposeAlarms()
         defer {
-            space.alarms.propose(.activate, raised, held: state.heldAlarms, now: now)
+            space.endClaim(under: state.alarms, held: state.heldAlarms, now: now)
             proposeAlarms()
         }
         try proposeWrite(message, field: RequestField.txn, request, batch)

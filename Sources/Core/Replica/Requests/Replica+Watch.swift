@@ -186,9 +186,7 @@ extension Replica {
         watches.hub.stamp = stamp
         // Before any event: the turn may have applied a write after the change of users.
         if watches.logins.isBehind(isEnabled: state.auth.isEnabled, revision: state.auth.revision) { revokeWatches(into: &effects) }
-        // After a takeover all watchers have to list again.
-        if sites.hasLeapt { watches.hub.restored(revision: state.store.currentRevision) }
-        if exchange(&sites.hasLeapt, with: false) || (status.isFenced && sites.isFencedForGood) { state.forgetChanges() }
+        dropEventsOfEndedHistory()
         if !state.changes.isEmpty {
             watches.hub.publish(state.changes, store: state.store, into: &watches.outputs)
             state.forgetChanges()

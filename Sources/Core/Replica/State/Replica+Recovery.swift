@@ -4,6 +4,7 @@ import EtcdWire
 import Lease
 import MVCC
 import Raft
+import Safeguards
 import StateMachine
 import Storage
 
@@ -55,7 +56,7 @@ extension Replica {
         replica.published.joined = found.remotes
         if found.retained != nil { replica.snapshots.receiving.replacesLost = LostDatabaseReminder(now: now) }
         replica.monitors.unixOffset = wallMilliseconds &* 1_000_000 &- now.nanoseconds
-        replica.findAmbiguousEntry(in: found.entries)
+        replica.rollback.noteStart(with: found.entries, now: now)
         replica.beginAffairs()
         return RecoveredMember(replica: replica, writer: writer)
     }

@@ -3,6 +3,7 @@ import EtcdBase
 import EtcdWire
 import MVCC
 import Raft
+import Safeguards
 import StateMachine
 
 /// The member's status.
@@ -10,12 +11,13 @@ extension Replica {
     /// To be called when one of the causes below may have changed. The first that holds decides.
     mutating func reviewStatus(into effects: inout Effects) {
         let next: ServiceStatus =
-            if let status = sites.status { status } else if isWithoutDatabase { .rebuilding } else if history.isDiverged {
+            if let restriction = sites.restriction { ServiceStatus(restriction) } else if isWithoutDatabase { .rebuilding } else if history.isDiverged
+            {
                 .diverged
             } else if corruption.isContested { .contested } else if early.hasCaughtUp { .serving } else { .starting }
         guard next != status else { return }
         precondition(status.mayBecome(next), "\(status) cannot become \(next)")
-        (status, raft.mayNotLead) = (next, sites.status != nil)
+        (status, raft.mayNotLead) = (next, sites.restriction != nil)
         guard next.isFenced else { return }
         // Their entries stay in this member's data, and are in no cluster.
         while let client = proposals.takeExpired(now: .distantFuture) {

@@ -1,3 +1,4 @@
+import Safeguards
 import StateMachine
 
 /// Whether a member serves, and if not, why (ARCHITECTURE §6). `Replica.reviewStatus` alone changes it. The disk and the contact with a leader are beside it.
@@ -17,6 +18,14 @@ package enum ServiceStatus: String, Sendable, CaseIterable {
     case shutOut = "shut-out"
     /// Another history has prevailed in any other way.
     case fenced
+
+    init(_ restriction: SiteTracking.Restriction) {
+        switch restriction {
+        case .rejoining: self = .rejoining
+        case .shutOut: self = .shutOut
+        case .fenced: self = .fenced
+        }
+    }
 
     package enum RequestKind: Sendable, CaseIterable {
         /// It says nothing about the data. Whoever keeps the process alive must not end it while it waits.

@@ -2,6 +2,7 @@ import Auth
 import EtcdBase
 import EtcdWire
 import MVCC
+import Safeguards
 import StateMachine
 
 /// A change of one user or role fails no write of another.
@@ -19,7 +20,7 @@ extension Replica {
         let body: RawSpan = data.subscripted(request.body)
         guard state.auth.holdsLogin(of: user, revision: request.authRevision) else { throw .grpc(.authOldRevision) }
         var authRevision: UInt64 = .max
-        if request.kind == .txn, upstreamMayReadLog {
+        if request.kind == .txn, rollback.upstreamMayReadLog(of: state.membership) {
             // It must not be denied once it is in the log. So it is judged now, and again after each further change.
             authRevision = state.auth.revision
             do throws(WireError) { try state.plan.decode(body) } catch { throw .malformed(error) }

@@ -5,6 +5,7 @@ import EtcdWire
 import Lease
 import MVCC
 import Raft
+import Safeguards
 import StateMachine
 import Storage
 
@@ -78,7 +79,7 @@ extension Replica {
     /// Decoding makes this character of whatever is not UTF-8, so that different names would become one.
     func checkName(_ name: String) throws(CallError) {
         if name.unicodeScalars.contains("\u{FFFD}") { throw .nameIsNoText }
-        guard configuration.bbolt.hasFile, name.utf8.count > 32_768 else { return }
+        guard rollback.bbolt.hasFile, name.utf8.count > 32_768 else { return }
         throw .other(
             "etcdserver: the name has \(name.utf8.count) bytes, and member/snap/db can hold no name of more than 32768; choose a shorter one")
     }

@@ -4,6 +4,7 @@ import EtcdBase
 import EtcdWire
 import MVCC
 import Raft
+import Safeguards
 import StateMachine
 import Storage
 import StoreV2
@@ -117,15 +118,17 @@ extension Replica {
     // MARK: Entries
 
     /// An entry of releases up to 3.5, or a v2 request.
-    mutating func applyV2(_ data: RawSpan, of entry: Entry, into effects: inout Effects) {
-        guard let request = try? V2Request(decoding: data) else { return }
+    mutating func applyV2(_ data: RawSpan, into effects: inout Effects) -> EntryOutcome {
+        guard let request = try? V2Request(decoding: data) else { return .ignored }
         let applied = state.apply(request, unixTime: unixTime)
         react(to: applied.notices)
-        if history.isProvisional, applied.error == nil, request.isClientWrite { confirmHistory(by: entry, into: &effects) }
         // Users, roles or the switch have changed: whoever waits has to ask again, and is checked again.
         if applied.event != nil, V2Path(request.path).isInside(V2Path("/2")) { state.v2.dismissWatchers() }
-        guard let waiter = proposals.take(request.id), waiter.ticket != 0 else { return }
-        let responses = effects.responses[Int(waiter.loop)]
+        if let waiter = proposals.take(request.id), waiter.ticket != 0 { answerV2(waiter, with: applied, effects.responses[Int(waiter.loop)]) }
+        return applied.error == nil ? .applied : .ignored
+    }
+
+    private func answerV2(_ waiter: WaitingClient, with applied: ReplicatedState.AppliedV2, _ responses: ResponseBuilder) {
         if let error = applied.error { return refuseV2(waiter.ticket, error, responses) }
         guard let event = applied.event else { return }
         let start = responses.bytes.count

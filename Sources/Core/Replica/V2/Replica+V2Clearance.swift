@@ -2,6 +2,7 @@ import Cluster
 import EtcdBase
 import EtcdWire
 import Raft
+import Safeguards
 import StateMachine
 import StoreV2
 
@@ -55,7 +56,7 @@ extension Replica {
 
     /// A member that has to answer before the first v2 write, and has not.
     private var silentForV2: ClusterMember? {
-        guard configuration.bbolt.isRollbackWanted, state.renewsV2Directories, !state.v2.isStored else { return nil }
+        guard rollback.bbolt.isRollbackWanted, state.renewsV2Directories, !state.v2.isStored else { return nil }
         return state.membership.sorted.first { $0.id != configuration.memberID && $0.isStarted && monitors.v2.answers[$0.id] == nil }
     }
 

@@ -3,6 +3,7 @@ import EtcdBase
 import EtcdWire
 import Raft
 import Replica
+import Safeguards
 import StateMachine
 import Storage
 

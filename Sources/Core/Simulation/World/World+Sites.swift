@@ -3,6 +3,7 @@ import EtcdBase
 import EtcdWire
 import Raft
 import Replica
+import Safeguards
 
 /// The sites of a run, and what their operators have saved.
 struct SiteState {

@@ -5,6 +5,7 @@ import EtcdBase
 import EtcdPlatform
 import MemberFlags
 import Replica
+import Safeguards
 import Service
 import Storage
 

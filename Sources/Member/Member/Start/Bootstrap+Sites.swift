@@ -5,6 +5,7 @@ import EtcdPlatform
 import EtcdWire
 import MemberFlags
 import Replica
+import Safeguards
 import Service
 import StateMachine
 import Storage

@@ -11,6 +11,7 @@ import MVCC
 import MemberFlags
 import Raft
 import Replica
+import Safeguards
 import Service
 import StateMachine
 import Storage

@@ -7,6 +7,7 @@ import EtcdWire
 import MVCC
 import Raft
 import Replica
+import Safeguards
 import Storage
 
 /// The background thread: database commits first, then long jobs in slices, so that a job never holds a commit up for long.

@@ -2,6 +2,7 @@ import DataFiles
 import EtcdBase
 import EtcdPlatform
 import Replica
+import Safeguards
 import Storage
 
 /// `--keep-bbolt`: decides when `member/snap/db` is renewed, shrunk and given up. Made by the starting thread, then the background thread's.

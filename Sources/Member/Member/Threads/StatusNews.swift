@@ -3,6 +3,7 @@ import EtcdBase
 import EtcdPlatform
 import Raft
 import Replica
+import Safeguards
 
 /// One log line about what has become of the cluster: who leads, who belongs to it, which alarms are raised.
 ///

@@ -1,0 +1,187 @@
+import Cluster
+import EtcdBase
+import EtcdWire
+import MVCC
+import Raft
+import StateMachine
+import Storage
+
+/// What one tick of `SpaceTracking` asks the member to do.
+package struct SpaceWork: Equatable {
+    /// The revision to propose a compaction to.
+    package var compaction: Int64?
+    package var defragments: Bool = false
+    /// For the log.
+    package var warning: String?
+}
+
+/// Decides what a member does by itself so that space does not stay short: it compacts, shrinks its file, holds writes back, and raises or ends
+/// alarms. `Replica+Space.swift` carries that out. Replica's thread.
+///
+/// `Write` is a client's request, which this type only keeps while the request waits for room.
+package struct SpaceTracking<Write> {
+    /// `takeProposals` has something to return.
+    package private(set) var hasProposals: Bool = false
+    package private(set) var hasWaitingWrites: Bool = false
+    private var alarms: SpaceAlarms { didSet { hasProposals = !alarms.proposals.due.isEmpty } }
+    private var writes: WritesWithoutRoom<Write> { didSet { hasWaitingWrites = !writes.isEmpty } }
+    private var early = EarlyCompaction()
+    private var claims = ClaimRate()
+    private var shrinking = AutoDefragmenter()
+    private var report = SpaceReport()
+    private let configuration: SpaceConfiguration
+
+    /// `waitingBytesMax`: the memory for writes that wait for room.
+    package init(_ configuration: SpaceConfiguration, waitingBytesMax: Int) {
+        self.configuration = configuration
+        alarms = SpaceAlarms(configuration)
+        writes = WritesWithoutRoom(bytesMax: waitingBytesMax)
+    }
+
+    /// `isCurrent`: the member has caught up with its leader. `mayDefragment`: no job, disk or checkpoint stands against a defragmentation.
+    package mutating func tick(
+        _ raft: borrowing RaftNode, _ state: borrowing ReplicatedState, isCurrent: Bool, mayDefragment: Bool, now: Instant
+    ) -> SpaceWork {
+        var work = SpaceWork()
+        let quotaBytes: Int64 = state.configuration.quotaBytes
+        let isDiskLow: Bool = raft.report.isDiskLow
+        let isAlarmed: Bool = state.alarms.isRaised(Alarms.noSpace)
+        if !isAlarmed { alarms.forgetRefusals(now: now) }
+        let isFull: Bool = isAlarmed && !state.fitsQuota(roomToDisarm(state))
+        let isDue: Bool = early.isDue(dataBytes: state.store.backend.dataBytes, quotaBytes: quotaBytes, isShort: isFull || isDiskLow, now: now)
+        if isDue, isCurrent { work.compaction = takeCompaction(state, now: now) }
+        if isCurrent { alarms.endAlarmsWithoutCause(raft, state, now: now) }
+        work.defragments = shrinksFile(state, isReady: isCurrent && mayDefragment, isDiskLow: isDiskLow, now: now)
+        work.warning = report.advance(isFull: isFull, in: state.store, quotaBytes: quotaBytes, now: now)
+        return work
+    }
+
+    // MARK: Writes that exceed the quota
+
+    /// To be called before a proposal. Refuses a write that exceeds the quota, and raises the alarm for this member unless the write may
+    /// wait for room.
+    package mutating func check(cost: Int64, _ state: borrowing ReplicatedState, now: Instant) throws(CallError) {
+        guard cost > 0, !state.fits(cost) else { return }
+        if !mayWaitForRoom(state, now: now) { alarms.noteRefusal(cost: cost, state, now: now) }
+        throw .noSpace
+    }
+
+    /// The alarm stops all clients. So a write raises none if it could not have been made anyway: it is not permitted, is too large, or may exceed
+    /// the quota of its prefix while others still have room.
+    package mutating func check(
+        cost: Int64, of message: RawSpan, hasPrefixQuota: Bool, _ state: borrowing ReplicatedState, now: Instant
+    ) throws(CallError) {
+        guard !state.fits(cost) else { return }
+        guard message.byteCount <= configuration.maxRequestBytes, !hasPrefixQuota || !state.fits(state.configuration.quotaBytes / 20) else {
+            throw .noSpace
+        }
+        try check(cost: cost, state, now: now)
+    }
+
+    /// A write waits until this member has compacted for it. It waits for a further compaction only if other writes have taken the room meanwhile.
+    package func mayWaitForRoom(_ state: borrowing ReplicatedState, now: Instant) -> Bool {
+        guard state.alarms.isEmpty, state.mayGainRoom else { return false }
+        guard let since = writes.retriedSince, let proposedAt = early.proposedAt, proposedAt >= since, !isCompacting(state, now: now) else {
+            return true
+        }
+        return state.fitsQuota(roomToDisarm(state) - Int64(clamping: state.counted.putBytes - early.putBytesBefore))
+    }
+
+    /// Keeps a write that `check` has refused, and that `mayWaitForRoom`. False if too many wait.
+    package mutating func hold(_ write: Write, bytes: Int, now: Instant) -> Bool { writes.add(write, bytes: bytes, now: now) }
+
+    /// Removes the writes that have waited for a request timeout.
+    package mutating func takeExpiredWrites(now: Instant) -> [Write] { writes.take(since: now - configuration.requestTimeout) }
+
+    /// True: the compaction is over or has made room, and `nextRetry` has to be called until it returns nil.
+    package mutating func beginRetries(_ state: borrowing ReplicatedState, now: Instant) -> Bool {
+        guard !isCompacting(state, now: now) || state.fitsQuota(roomToDisarm(state)) else { return false }
+        writes.beginRetries(now: now)
+        return true
+    }
+
+    /// The next write that is to be admitted again. If it has to wait once more, it keeps its deadline.
+    package mutating func nextRetry() -> Write? { writes.nextRetry() }
+
+    // MARK: Compaction before refusal
+
+    private func isCompacting(_ state: borrowing ReplicatedState, now: Instant) -> Bool {
+        state.store.isCompacting || early.isOnItsWay(compactRevision: state.store.compactRevision, patience: configuration.patience, now: now)
+    }
+
+    /// The revision to compact to now. Any member that is short of space does so, since the leader may have a larger quota or be etcd.
+    package mutating func takeCompaction(_ state: borrowing ReplicatedState, now: Instant) -> Int64? {
+        guard let revision = state.expiredRevision, !isCompacting(state, now: now), !state.alarms.isRaised(Alarms.corrupt) else { return nil }
+        early.proposed(revision, dataBytes: state.store.backend.dataBytes, now: now)
+        early.putBytesBefore = state.counted.putBytes
+        return revision
+    }
+
+    /// Lifts the space alarms for one write that needs no room (`Quota.isCompactionClaim`). False if there were too many such writes.
+    package mutating func beginClaim(under raised: Alarms, now: Instant) -> Bool {
+        guard claims.take(now: now) else { return false }
+        alarms.proposals.propose(.deactivate, raised.all(kind: Alarms.noSpace), now: now)
+        return true
+    }
+
+    /// Raises the alarms again that `beginClaim` has lifted. `held`: those that an operator has raised.
+    package mutating func endClaim(under raised: Alarms, held: [Alarms.Alarm], now: Instant) {
+        alarms.proposals.propose(.activate, raised.all(kind: Alarms.noSpace), held: held, now: now)
+    }
+
+    // MARK: Alarms
+
+    /// The encoded AlarmRequests that this member is to propose, in their order.
+    package mutating func takeProposals() -> [Bytes] { exchange(&alarms.proposals.due, with: []) }
+
+    /// The free bytes that the quota must have before the space alarm ends.
+    package func roomToDisarm(_ state: borrowing ReplicatedState) -> Int64 { alarms.roomToDisarm(state) }
+
+    /// An entry was applied.
+    package mutating func note(_ notices: AppliedRequest.Notices, _ state: borrowing ReplicatedState, now: Instant) {
+        if notices.contains(.exceededQuota) { alarms.raiseNoSpace(state, now: now) }
+        if notices.contains(.alarmChanged) { alarms.proposals.proposedUntil = now }
+    }
+
+    /// To be called in every turn in which this member's disk or a follower's is nearly full. Returns whether this member has to refuse writes.
+    package mutating func watchDisks(_ raft: borrowing RaftNode, _ state: borrowing ReplicatedState, now: Instant) -> Bool {
+        alarms.watchDisks(raft, state, now: now)
+        // A leader that is etcd gets no reports, and so leaves the alarm to each voter.
+        let decidesAlone: Bool = raft.isOnlyVoter || !state.isLearner && raft.leaderLacksFences
+        return raft.report.isDiskLow && (state.alarms.isRaised(Alarms.noSpace) || decidesAlone)
+    }
+
+    /// Alarms of the kind CORRUPT take the same way into the log, because their end affects the space alarms.
+    package mutating func raiseCorruption(_ found: [Alarms.Alarm], now: Instant) { alarms.proposals.propose(.activate, found, now: now) }
+
+    package mutating func endCorruption(_ ended: [Alarms.Alarm], of raised: Alarms, held: [Alarms.Alarm], now: Instant) {
+        alarms.proposals.endCorruption(ended, of: raised, held: held, now: now)
+    }
+
+    // MARK: Defragmentation
+
+    private func needToShrink(_ state: borrowing ReplicatedState, isDiskLow: Bool) -> AutoDefragmenter.Need {
+        let quota: Int64 = state.configuration.quotaBytes
+        return AutoDefragmenter.Need(
+            fileBytes: state.store.backend.sizeBytes, bytesInUse: state.store.backend.sizeInUseBytes, quotaBytes: quota,
+            isInTheWay: quota > 0 && !state.fitsFile(roomToDisarm(state)), isDiskLow: isDiskLow)
+    }
+
+    /// With every tick. True: the defragmentation is to start.
+    private mutating func shrinksFile(_ state: borrowing ReplicatedState, isReady: Bool, isDiskLow: Bool, now: Instant) -> Bool {
+        guard state.configuration.defragmentsByItself else { return false }
+        // A member's data is left as it is while it may be evidence of damage.
+        let isReady: Bool = isReady && !state.store.isCompacting && !state.alarms.isRaised(Alarms.corrupt)
+        let (me, holder): (MemberID, MemberID?) = (state.configuration.memberID, state.space.turn.holder(now: now))
+        let step: AutoDefragmenter.Step? = shrinking.step(
+            needToShrink(state, isDiskLow: isDiskLow), isReady: isReady, holder: holder, me: me, now: now)
+        if case .tell(let note) = step { alarms.proposals.tell(note, as: me) }
+        return step == .start
+    }
+
+    /// The defragmentation that `tick` has asked for is over.
+    package mutating func fileShrunk(_ state: borrowing ReplicatedState, isDiskLow: Bool, now: Instant) {
+        shrinking.finished(hasHelped: needToShrink(state, isDiskLow: isDiskLow) == .none, now: now)
+        alarms.proposals.tell(.endsTurn, as: state.configuration.memberID)
+    }
+}

@@ -22,6 +22,9 @@ extension Etcdserverpb {
     package struct AuthDisableResponse: WireMessage {
         package var header: Etcdserverpb.ResponseHeader?
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -31,11 +34,17 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, message: self.header)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
         }
@@ -64,6 +73,9 @@ extension Etcdserverpb {
     package struct AuthEnableResponse: WireMessage {
         package var header: Etcdserverpb.ResponseHeader?
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -73,11 +85,17 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, message: self.header)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
         }
@@ -89,6 +107,9 @@ extension Etcdserverpb {
     package struct AuthRoleAddRequest: WireMessage {
         package var name: String = ""
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -98,11 +119,17 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, string: self.name)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, string: self.name)
         }
@@ -114,6 +141,9 @@ extension Etcdserverpb {
     package struct AuthRoleAddResponse: WireMessage {
         package var header: Etcdserverpb.ResponseHeader?
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -123,11 +153,17 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, message: self.header)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
         }
@@ -139,6 +175,9 @@ extension Etcdserverpb {
     package struct AuthRoleDeleteRequest: WireMessage {
         package var role: String = ""
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -148,11 +187,17 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, string: self.role)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, string: self.role)
         }
@@ -164,6 +209,9 @@ extension Etcdserverpb {
     package struct AuthRoleDeleteResponse: WireMessage {
         package var header: Etcdserverpb.ResponseHeader?
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -173,11 +221,17 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, message: self.header)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
         }
@@ -189,6 +243,9 @@ extension Etcdserverpb {
     package struct AuthRoleGetRequest: WireMessage {
         package var role: String = ""
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -198,11 +255,17 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, string: self.role)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, string: self.role)
         }
@@ -215,6 +278,9 @@ extension Etcdserverpb {
         package var header: Etcdserverpb.ResponseHeader?
         package var perm: [Authpb.Permission] = []
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -225,12 +291,18 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, message: self.header)
             for value in self.perm { size &+= FieldSize.of(0x12, always: value) }
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
             for value in self.perm { buffer.field(0x12, always: value) }
@@ -244,6 +316,9 @@ extension Etcdserverpb {
         package var name: String = ""
         package var perm: Authpb.Permission?
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -254,12 +329,18 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, string: self.name)
             size &+= FieldSize.of(0x12, message: self.perm)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, string: self.name)
             buffer.field(0x12, message: self.perm)
@@ -272,6 +353,9 @@ extension Etcdserverpb {
     package struct AuthRoleGrantPermissionResponse: WireMessage {
         package var header: Etcdserverpb.ResponseHeader?
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -281,11 +365,17 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, message: self.header)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
         }
@@ -315,6 +405,9 @@ extension Etcdserverpb {
         package var header: Etcdserverpb.ResponseHeader?
         package var roles: [String] = []
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -325,12 +418,18 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, message: self.header)
             for value in self.roles { size &+= FieldSize.of(0x12, always: value) }
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
             for value in self.roles { buffer.field(0x12, always: value) }
@@ -345,6 +444,9 @@ extension Etcdserverpb {
         package var key: [UInt8] = []
         package var rangeEnd: [UInt8] = []
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -356,6 +458,9 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, string: self.role)
@@ -363,6 +468,9 @@ extension Etcdserverpb {
             size &+= FieldSize.of(0x1a, bytes: self.rangeEnd)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, string: self.role)
             buffer.field(0x12, bytes: self.key)
@@ -376,6 +484,9 @@ extension Etcdserverpb {
     package struct AuthRoleRevokePermissionResponse: WireMessage {
         package var header: Etcdserverpb.ResponseHeader?
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -385,11 +496,17 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, message: self.header)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
         }
@@ -420,6 +537,9 @@ extension Etcdserverpb {
         package var enabled: Bool = false
         package var authRevision: UInt64 = 0
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -431,6 +551,9 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, message: self.header)
@@ -438,6 +561,9 @@ extension Etcdserverpb {
             size &+= FieldSize.of(0x18, uint64: self.authRevision)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
             buffer.field(0x10, bool: self.enabled)
@@ -454,6 +580,9 @@ extension Etcdserverpb {
         package var options: Authpb.UserAddOptions?
         package var hashedPassword: String = ""
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -466,6 +595,9 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, string: self.name)
@@ -474,6 +606,9 @@ extension Etcdserverpb {
             size &+= FieldSize.of(0x22, string: self.hashedPassword)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, string: self.name)
             buffer.field(0x12, string: self.password)
@@ -488,6 +623,9 @@ extension Etcdserverpb {
     package struct AuthUserAddResponse: WireMessage {
         package var header: Etcdserverpb.ResponseHeader?
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -497,11 +635,17 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, message: self.header)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
         }
@@ -515,6 +659,9 @@ extension Etcdserverpb {
         package var password: String = ""
         package var hashedPassword: String = ""
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -526,6 +673,9 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, string: self.name)
@@ -533,6 +683,9 @@ extension Etcdserverpb {
             size &+= FieldSize.of(0x1a, string: self.hashedPassword)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, string: self.name)
             buffer.field(0x12, string: self.password)
@@ -546,6 +699,9 @@ extension Etcdserverpb {
     package struct AuthUserChangePasswordResponse: WireMessage {
         package var header: Etcdserverpb.ResponseHeader?
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -555,11 +711,17 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, message: self.header)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
         }
@@ -571,6 +733,9 @@ extension Etcdserverpb {
     package struct AuthUserDeleteRequest: WireMessage {
         package var name: String = ""
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -580,11 +745,17 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, string: self.name)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, string: self.name)
         }
@@ -596,6 +767,9 @@ extension Etcdserverpb {
     package struct AuthUserDeleteResponse: WireMessage {
         package var header: Etcdserverpb.ResponseHeader?
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -605,11 +779,17 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, message: self.header)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
         }
@@ -621,6 +801,9 @@ extension Etcdserverpb {
     package struct AuthUserGetRequest: WireMessage {
         package var name: String = ""
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -630,11 +813,17 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, string: self.name)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, string: self.name)
         }
@@ -647,6 +836,9 @@ extension Etcdserverpb {
         package var header: Etcdserverpb.ResponseHeader?
         package var roles: [String] = []
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -657,12 +849,18 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, message: self.header)
             for value in self.roles { size &+= FieldSize.of(0x12, always: value) }
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
             for value in self.roles { buffer.field(0x12, always: value) }
@@ -676,6 +874,9 @@ extension Etcdserverpb {
         package var user: String = ""
         package var role: String = ""
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -686,12 +887,18 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, string: self.user)
             size &+= FieldSize.of(0x12, string: self.role)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, string: self.user)
             buffer.field(0x12, string: self.role)
@@ -704,6 +911,9 @@ extension Etcdserverpb {
     package struct AuthUserGrantRoleResponse: WireMessage {
         package var header: Etcdserverpb.ResponseHeader?
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -713,11 +923,17 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, message: self.header)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
         }
@@ -747,6 +963,9 @@ extension Etcdserverpb {
         package var header: Etcdserverpb.ResponseHeader?
         package var users: [String] = []
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -757,12 +976,18 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, message: self.header)
             for value in self.users { size &+= FieldSize.of(0x12, always: value) }
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
             for value in self.users { buffer.field(0x12, always: value) }
@@ -776,6 +1001,9 @@ extension Etcdserverpb {
         package var name: String = ""
         package var role: String = ""
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -786,12 +1014,18 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, string: self.name)
             size &+= FieldSize.of(0x12, string: self.role)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, string: self.name)
             buffer.field(0x12, string: self.role)
@@ -804,6 +1038,9 @@ extension Etcdserverpb {
     package struct AuthUserRevokeRoleResponse: WireMessage {
         package var header: Etcdserverpb.ResponseHeader?
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -813,11 +1050,17 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, message: self.header)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
         }
@@ -830,6 +1073,9 @@ extension Etcdserverpb {
         package var name: String = ""
         package var password: String = ""
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -840,12 +1086,18 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, string: self.name)
             size &+= FieldSize.of(0x12, string: self.password)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, string: self.name)
             buffer.field(0x12, string: self.password)
@@ -859,6 +1111,9 @@ extension Etcdserverpb {
         package var header: Etcdserverpb.ResponseHeader?
         package var token: String = ""
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -869,12 +1124,18 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, message: self.header)
             size &+= FieldSize.of(0x12, string: self.token)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
             buffer.field(0x12, string: self.token)

@@ -11,6 +11,9 @@ extension Etcdserverpb {
         package var site: String = ""
         package var neverLeads: Bool = false
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -26,6 +29,9 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0x8, uint64: self.id)
@@ -37,6 +43,9 @@ extension Etcdserverpb {
             size &+= FieldSize.of(0x1f50, bool: self.neverLeads)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0x8, uint64: self.id)
             buffer.field(0x12, string: self.name)
@@ -55,6 +64,9 @@ extension Etcdserverpb {
         package var peerURLs: [String] = []
         package var isLearner: Bool = false
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -65,12 +77,18 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             for value in self.peerURLs { size &+= FieldSize.of(0xa, always: value) }
             size &+= FieldSize.of(0x10, bool: self.isLearner)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             for value in self.peerURLs { buffer.field(0xa, always: value) }
             buffer.field(0x10, bool: self.isLearner)
@@ -85,6 +103,9 @@ extension Etcdserverpb {
         package var member: Etcdserverpb.Member?
         package var members: [Etcdserverpb.Member] = []
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -96,6 +117,9 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, message: self.header)
@@ -103,6 +127,9 @@ extension Etcdserverpb {
             for value in self.members { size &+= FieldSize.of(0x1a, always: value) }
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
             buffer.field(0x12, message: self.member)
@@ -116,6 +143,9 @@ extension Etcdserverpb {
     package struct MemberListRequest: WireMessage {
         package var linearizable: Bool = false
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -125,11 +155,17 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0x8, bool: self.linearizable)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0x8, bool: self.linearizable)
         }
@@ -142,6 +178,9 @@ extension Etcdserverpb {
         package var header: Etcdserverpb.ResponseHeader?
         package var members: [Etcdserverpb.Member] = []
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -152,12 +191,18 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, message: self.header)
             for value in self.members { size &+= FieldSize.of(0x12, always: value) }
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
             for value in self.members { buffer.field(0x12, always: value) }
@@ -170,6 +215,9 @@ extension Etcdserverpb {
     package struct MemberPromoteRequest: WireMessage {
         package var id: UInt64 = 0
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -179,11 +227,17 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0x8, uint64: self.id)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0x8, uint64: self.id)
         }
@@ -196,6 +250,9 @@ extension Etcdserverpb {
         package var header: Etcdserverpb.ResponseHeader?
         package var members: [Etcdserverpb.Member] = []
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -206,12 +263,18 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, message: self.header)
             for value in self.members { size &+= FieldSize.of(0x12, always: value) }
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
             for value in self.members { buffer.field(0x12, always: value) }
@@ -224,6 +287,9 @@ extension Etcdserverpb {
     package struct MemberRemoveRequest: WireMessage {
         package var id: UInt64 = 0
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -233,11 +299,17 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0x8, uint64: self.id)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0x8, uint64: self.id)
         }
@@ -250,6 +322,9 @@ extension Etcdserverpb {
         package var header: Etcdserverpb.ResponseHeader?
         package var members: [Etcdserverpb.Member] = []
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -260,12 +335,18 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, message: self.header)
             for value in self.members { size &+= FieldSize.of(0x12, always: value) }
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
             for value in self.members { buffer.field(0x12, always: value) }
@@ -279,6 +360,9 @@ extension Etcdserverpb {
         package var id: UInt64 = 0
         package var peerURLs: [String] = []
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -289,12 +373,18 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0x8, uint64: self.id)
             for value in self.peerURLs { size &+= FieldSize.of(0x12, always: value) }
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0x8, uint64: self.id)
             for value in self.peerURLs { buffer.field(0x12, always: value) }
@@ -308,6 +398,9 @@ extension Etcdserverpb {
         package var header: Etcdserverpb.ResponseHeader?
         package var members: [Etcdserverpb.Member] = []
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -318,12 +411,18 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, message: self.header)
             for value in self.members { size &+= FieldSize.of(0x12, always: value) }
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
             for value in self.members { buffer.field(0x12, always: value) }

@@ -19,6 +19,9 @@ extension Etcdserverpb {
         package var memberID: UInt64 = 0
         package var alarm: Etcdserverpb.AlarmType = Etcdserverpb.AlarmType()
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -29,12 +32,18 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0x8, uint64: self.memberID)
             size &+= FieldSize.of(0x10, enumeration: self.alarm)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0x8, uint64: self.memberID)
             buffer.field(0x10, enumeration: self.alarm)
@@ -50,6 +59,9 @@ extension Etcdserverpb {
         package var memberID: UInt64 = 0
         package var alarm: Etcdserverpb.AlarmType = Etcdserverpb.AlarmType()
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -61,6 +73,9 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0x8, enumeration: self.action)
@@ -68,6 +83,9 @@ extension Etcdserverpb {
             size &+= FieldSize.of(0x18, enumeration: self.alarm)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0x8, enumeration: self.action)
             buffer.field(0x10, uint64: self.memberID)
@@ -95,6 +113,9 @@ extension Etcdserverpb {
         package var header: Etcdserverpb.ResponseHeader?
         package var alarms: [Etcdserverpb.AlarmMember] = []
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -105,12 +126,18 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, message: self.header)
             for value in self.alarms { size &+= FieldSize.of(0x12, always: value) }
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
             for value in self.alarms { buffer.field(0x12, always: value) }
@@ -124,6 +151,9 @@ extension Etcdserverpb {
         package var backup: Etcdserverpb.BackupReport?
         package var wantsBackups: Bool = false
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -134,12 +164,18 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0x1f4a, message: self.backup)
             size &+= FieldSize.of(0x1f50, bool: self.wantsBackups)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0x1f4a, message: self.backup)
             buffer.field(0x1f50, bool: self.wantsBackups)
@@ -158,6 +194,9 @@ extension Etcdserverpb {
         package var failing: Bool = false
         package var ageSeconds: Int64 = 0
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -173,6 +212,9 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, string: self.place)
@@ -184,6 +226,9 @@ extension Etcdserverpb {
             size &+= FieldSize.of(0x38, int64: self.ageSeconds)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, string: self.place)
             buffer.field(0x10, int64: self.newestAt)
@@ -217,6 +262,9 @@ extension Etcdserverpb {
         package var rollback: String = ""
         package var backups: [Etcdserverpb.BackupReport] = []
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -242,6 +290,9 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, message: self.header)
@@ -263,6 +314,9 @@ extension Etcdserverpb {
             for value in self.backups { size &+= FieldSize.of(0x1f62, always: value) }
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
             buffer.field(0x12, string: self.version)
@@ -294,6 +348,9 @@ extension Etcdserverpb {
         package var takenOverAt: Int64 = 0
         package var ancestors: [UInt64] = []
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -307,6 +364,9 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0x8, uint64: self.origin)
@@ -316,6 +376,9 @@ extension Etcdserverpb {
             size &+= FieldSize.of(0x2a, packed: self.ancestors)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0x8, uint64: self.origin)
             buffer.field(0x10, int64: self.beganAt)
@@ -336,6 +399,9 @@ extension Etcdserverpb {
         package var silent: Bool = false
         package var shutOut: Bool = false
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -350,6 +416,9 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0x8, uint64: self.id)
@@ -360,6 +429,9 @@ extension Etcdserverpb {
             size &+= FieldSize.of(0x30, bool: self.shutOut)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0x8, uint64: self.id)
             buffer.field(0x10, bool: self.known)
@@ -393,6 +465,9 @@ extension Etcdserverpb {
     package struct DefragmentResponse: WireMessage {
         package var header: Etcdserverpb.ResponseHeader?
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -402,11 +477,17 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, message: self.header)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
         }
@@ -418,6 +499,9 @@ extension Etcdserverpb {
     package struct HashKVRequest: WireMessage {
         package var revision: Int64 = 0
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -427,11 +511,17 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0x8, int64: self.revision)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0x8, int64: self.revision)
         }
@@ -446,6 +536,9 @@ extension Etcdserverpb {
         package var compactRevision: Int64 = 0
         package var hashRevision: Int64 = 0
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -458,6 +551,9 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, message: self.header)
@@ -466,6 +562,9 @@ extension Etcdserverpb {
             size &+= FieldSize.of(0x20, int64: self.hashRevision)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
             buffer.field(0x10, uint32: self.hash)
@@ -498,6 +597,9 @@ extension Etcdserverpb {
         package var header: Etcdserverpb.ResponseHeader?
         package var hash: UInt32 = 0
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -508,12 +610,18 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, message: self.header)
             size &+= FieldSize.of(0x10, uint32: self.hash)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
             buffer.field(0x10, uint32: self.hash)
@@ -546,6 +654,9 @@ extension Etcdserverpb {
         package var blob: [UInt8] = []
         package var version: String = ""
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -558,6 +669,9 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, message: self.header)
@@ -566,6 +680,9 @@ extension Etcdserverpb {
             size &+= FieldSize.of(0x22, string: self.version)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
             buffer.field(0x10, uint64: self.remainingBytes)
@@ -580,6 +697,9 @@ extension Etcdserverpb {
     package struct MoveLeaderRequest: WireMessage {
         package var targetID: UInt64 = 0
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -589,11 +709,17 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0x8, uint64: self.targetID)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0x8, uint64: self.targetID)
         }
@@ -605,6 +731,9 @@ extension Etcdserverpb {
     package struct MoveLeaderResponse: WireMessage {
         package var header: Etcdserverpb.ResponseHeader?
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -614,11 +743,17 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, message: self.header)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
         }
@@ -631,6 +766,9 @@ extension Etcdserverpb {
         package var enabled: Bool = false
         package var targetVersion: String = ""
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -641,12 +779,18 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0x8, bool: self.enabled)
             size &+= FieldSize.of(0x12, string: self.targetVersion)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0x8, bool: self.enabled)
             buffer.field(0x12, string: self.targetVersion)
@@ -661,6 +805,9 @@ extension Etcdserverpb {
         package var action: Etcdserverpb.DowngradeRequest.DowngradeAction = Etcdserverpb.DowngradeRequest.DowngradeAction()
         package var version: String = ""
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -671,12 +818,18 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0x8, enumeration: self.action)
             size &+= FieldSize.of(0x12, string: self.version)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0x8, enumeration: self.action)
             buffer.field(0x12, string: self.version)
@@ -703,6 +856,9 @@ extension Etcdserverpb {
         package var header: Etcdserverpb.ResponseHeader?
         package var version: String = ""
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -713,12 +869,18 @@ extension Etcdserverpb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, message: self.header)
             size &+= FieldSize.of(0x12, string: self.version)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
             buffer.field(0x12, string: self.version)

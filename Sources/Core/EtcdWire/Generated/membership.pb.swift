@@ -6,6 +6,9 @@ extension Membershippb {
         package var name: String = ""
         package var clientURLs: [String] = []
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -16,12 +19,18 @@ extension Membershippb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, string: self.name)
             for value in self.clientURLs { size &+= FieldSize.of(0x12, always: value) }
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, string: self.name)
             for value in self.clientURLs { buffer.field(0x12, always: value) }
@@ -38,6 +47,9 @@ extension Membershippb {
         package var site: String = ""
         package var neverLeads: Bool = false
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -51,6 +63,9 @@ extension Membershippb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0x8, uint64: self.memberID)
@@ -60,6 +75,9 @@ extension Membershippb {
             size &+= FieldSize.of(0x330, bool: self.neverLeads)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0x8, uint64: self.memberID)
             buffer.field(0x12, message: self.memberAttributes)
@@ -75,6 +93,9 @@ extension Membershippb {
     package struct ClusterVersionSetRequest: WireMessage {
         package var ver: String = ""
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -84,11 +105,17 @@ extension Membershippb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, string: self.ver)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, string: self.ver)
         }
@@ -101,6 +128,9 @@ extension Membershippb {
         package var enabled: Bool = false
         package var ver: String = ""
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -111,12 +141,18 @@ extension Membershippb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0x8, bool: self.enabled)
             size &+= FieldSize.of(0x12, string: self.ver)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0x8, bool: self.enabled)
             buffer.field(0x12, string: self.ver)
@@ -131,6 +167,9 @@ extension Membershippb {
         package var raftAttributes: Membershippb.RaftAttributes?
         package var memberAttributes: Membershippb.Attributes?
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -142,6 +181,9 @@ extension Membershippb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0x8, uint64: self.id)
@@ -149,6 +191,9 @@ extension Membershippb {
             size &+= FieldSize.of(0x1a, message: self.memberAttributes)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0x8, uint64: self.id)
             buffer.field(0x12, message: self.raftAttributes)
@@ -163,6 +208,9 @@ extension Membershippb {
         package var peerURLs: [String] = []
         package var isLearner: Bool = false
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -173,12 +221,18 @@ extension Membershippb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             for value in self.peerURLs { size &+= FieldSize.of(0xa, always: value) }
             size &+= FieldSize.of(0x10, bool: self.isLearner)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             for value in self.peerURLs { buffer.field(0xa, always: value) }
             buffer.field(0x10, bool: self.isLearner)

@@ -16,6 +16,9 @@ extension Sitepb {
         package var revision: Int64 = 0
         package var confirmed: Bool = false
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -36,6 +39,9 @@ extension Sitepb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, string: self.site)
@@ -52,6 +58,9 @@ extension Sitepb {
             size &+= FieldSize.of(0x60, bool: self.confirmed)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, string: self.site)
             buffer.field(0x12, packed: self.voters)
@@ -74,6 +83,9 @@ extension Sitepb {
     package struct Takeovers: WireMessage {
         package var takeovers: [Sitepb.Takeover] = []
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -83,11 +95,17 @@ extension Sitepb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             for value in self.takeovers { size &+= FieldSize.of(0xa, always: value) }
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             for value in self.takeovers { buffer.field(0xa, always: value) }
         }
@@ -114,6 +132,9 @@ extension Sitepb {
         package var fencedBy: [Sitepb.Rival] = []
         package var overruledRivals: [UInt64] = []
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -138,6 +159,9 @@ extension Sitepb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             for value in self.takeovers { size &+= FieldSize.of(0xa, always: value) }
@@ -158,6 +182,9 @@ extension Sitepb {
             size &+= FieldSize.of(0x8a, packed: self.overruledRivals)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             for value in self.takeovers { buffer.field(0xa, always: value) }
             buffer.field(0x10, bool: self.shutOut)
@@ -187,6 +214,9 @@ extension Sitepb {
         package var hasTakenOver: Bool = false
         package var requiresLogin: Bool = false
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -199,6 +229,9 @@ extension Sitepb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0x8, uint64: self.fingerprint)
@@ -207,6 +240,9 @@ extension Sitepb {
             size &+= FieldSize.of(0x20, bool: self.requiresLogin)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0x8, uint64: self.fingerprint)
             buffer.field(0x12, string: self.address)
@@ -228,6 +264,9 @@ extension Sitepb {
         package var forcedAfterShutOut: Bool = false
         package var forcedAfterRefusal: Bool = false
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -244,6 +283,9 @@ extension Sitepb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0x8, uint64: self.origin)
@@ -256,6 +298,9 @@ extension Sitepb {
             size &+= FieldSize.of(0x40, bool: self.forcedAfterRefusal)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0x8, uint64: self.origin)
             buffer.field(0x10, uint64: self.number)
@@ -276,6 +321,9 @@ extension Sitepb {
         package var number: UInt64 = 0
         package var sharedRevision: Int64 = 0
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -287,6 +335,9 @@ extension Sitepb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0x8, uint64: self.origin)
@@ -294,6 +345,9 @@ extension Sitepb {
             size &+= FieldSize.of(0x18, int64: self.sharedRevision)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0x8, uint64: self.origin)
             buffer.field(0x10, uint64: self.number)
@@ -326,6 +380,9 @@ extension Sitepb {
         package var lastIndex: UInt64 = 0
         package var requiresLogin: Bool = false
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -354,6 +411,9 @@ extension Sitepb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, message: self.descent)
@@ -378,6 +438,9 @@ extension Sitepb {
             size &+= FieldSize.of(0xa0, bool: self.requiresLogin)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.descent)
             buffer.field(0x10, uint64: self.leader)
@@ -432,6 +495,9 @@ extension Sitepb {
         package var fenced: Bool = false
         package var rewoundAt: Int64 = 0
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -465,6 +531,9 @@ extension Sitepb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0x8, uint64: self.id)
@@ -494,6 +563,9 @@ extension Sitepb {
             size &+= FieldSize.of(0xc8, int64: self.rewoundAt)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0x8, uint64: self.id)
             buffer.field(0x10, uint64: self.term)
@@ -533,6 +605,9 @@ extension Sitepb {
         package var commitIndex: UInt64 = 0
         package var commitTerm: UInt64 = 0
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -546,6 +621,9 @@ extension Sitepb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, message: self.takeover)
@@ -555,6 +633,9 @@ extension Sitepb {
             size &+= FieldSize.of(0x28, uint64: self.commitTerm)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.takeover)
             buffer.field(0x10, uint64: self.term)
@@ -577,6 +658,9 @@ extension Sitepb {
         package var member: UInt64 = 0
         package var directory: UInt64 = 0
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -593,6 +677,9 @@ extension Sitepb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, string: self.user)
@@ -605,6 +692,9 @@ extension Sitepb {
             size &+= FieldSize.of(0x40, uint64: self.directory)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, string: self.user)
             buffer.field(0x12, string: self.password)
@@ -633,6 +723,9 @@ extension Sitepb {
         package var rivals: [Sitepb.Rival] = []
         package var history: Sitepb.HistoryReport?
         package init() {}
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
                 let tag = try cursor.tag(span)
@@ -652,6 +745,9 @@ extension Sitepb {
                 }
             }
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package var encodedSize: Int {
             var size = 0
             size &+= FieldSize.of(0xa, message: self.header)
@@ -667,6 +763,9 @@ extension Sitepb {
             size &+= FieldSize.of(0x5a, message: self.history)
             return size
         }
+        #if OPTIMIZE_BY_TABLE
+        @_optimize(none)
+        #endif
         package func encode(into buffer: inout ByteBuffer) {
             buffer.field(0xa, message: self.header)
             buffer.field(0x12, string: self.text)

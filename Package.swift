@@ -10,110 +10,145 @@ let settings: [SwiftSetting] = [
     .enableUpcomingFeature("MemberImportVisibility"),
 ]
 
+/// How `Sources/Scripts/release.sh` compiles a module. CONTRIBUTING §3 says how to choose.
+enum Optimization {
+    case speed, size, none
+
+    var flags: [String] {
+        switch self {
+        case .speed: ["-O"]
+        case .size: ["-Osize"]
+        // `assert` stays off. The other flags save a second compiler process, and a copy of shared functions in each object file.
+        case .none: ["-Onone", "-assert-config", "Release", "-no-emit-module-separately-wmo", "-Xfrontend", "-enable-single-module-llvm-emission"]
+        }
+    }
+}
+
+// Only release.sh sets this variable. Every other optimized build, such as the library in an application, optimizes all modules for speed.
+let optimizesByTable: Bool = Context.environment["ETCD_OPTIMIZE_BY_TABLE"] == "1"
+
+func releaseSettings(_ optimization: Optimization) -> [SwiftSetting] {
+    guard optimizesByTable else { return [] }
+    // The verifiers check the compiler's intermediate code, and do not change its output.
+    let withoutVerifiers: [String] = ["-Xfrontend", "-disable-llvm-verify", "-Xfrontend", "-sil-verify-none"]
+    return [.unsafeFlags(optimization.flags + withoutVerifiers), .define("OPTIMIZE_BY_TABLE")]
+}
+
 // The module table of ARCHITECTURE §3. A module may depend only on modules of lower layers; `ModuleTableTests` checks it.
 // The names of all that a client needs begin with `Etcd`: two modules of one name cannot be in one application.
-let modules: [(layer: Int, name: String, dependencies: [String])] = [
-    (1, "EtcdBase", ["CEtcdSystem"]),
-    (2, "EtcdWire", ["EtcdBase"]),
-    (2, "EtcdPlatform", ["EtcdBase", "CEtcdOpenSSL", "CEtcdSystem", "CEtcdCAres"]),
-    (2, "TOML", ["EtcdBase"]),
-    (2, "GoRegexp", ["EtcdBase", "CRE2"]),
-    (2, "OpenPGP", ["EtcdBase", "CEtcdOpenSSL", "CEtcdSystem"]),
-    (3, "Raft", ["EtcdBase", "EtcdWire"]),
-    (3, "Storage", ["EtcdBase", "EtcdWire", "CLMDB", "CEtcdOpenSSL", "CEtcdSystem"]),
-    (3, "EtcdCoordination", ["EtcdBase", "EtcdWire"]),
-    (3, "EtcdHTTP", ["EtcdBase", "EtcdPlatform", "CEtcdNGHTTP2", "CEtcdSystem"]),
-    (3, "CommandLine", ["EtcdBase", "EtcdPlatform", "CEtcdSystem", "CYAML", "CStacks"]),
-    (3, "Archives", ["EtcdBase", "EtcdPlatform", "CZstd", "CEtcdOpenSSL", "CEtcdSystem"]),
-    (4, "Kubernetes", ["EtcdBase", "EtcdWire", "CommandLine"]),
-    (4, "Exports", ["EtcdBase", "CommandLine"]),
-    (4, "MVCC", ["EtcdBase", "EtcdWire", "Storage", "CEtcdSystem"]),
-    (4, "Cluster", ["EtcdBase", "EtcdWire", "Storage", "CEtcdOpenSSL"]),
-    (4, "Lease", ["EtcdBase", "EtcdWire", "Storage"]),
-    (4, "Auth", ["EtcdBase", "EtcdWire", "Storage", "CEtcdOpenSSL", "CCrypt"]),
-    (4, "StoreV2", ["EtcdBase", "EtcdWire", "Storage"]),
-    (4, "Exploration", ["EtcdBase", "Raft"]),
-    (4, "DataFiles", ["EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "CEtcdSystem"]),
-    (4, "EtcdClientCore", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdCoordination", "EtcdHTTP"]),
-    (4, "Gateway", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP"]),
-    (4, "MemberFlags", ["EtcdBase", "EtcdPlatform", "CommandLine", "CEtcdSystem"]),
-    (4, "Service", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "CEtcdOpenSSL", "CEtcdSystem", "CStacks"]),
-    (4, "GoTemplate", ["EtcdBase", "CommandLine"]),
-    (5, "Etcd", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "EtcdClientCore"]),
-    (5, "ConfdTemplates", ["EtcdBase", "EtcdPlatform", "GoRegexp", "OpenPGP", "CommandLine", "GoTemplate", "CEtcdOpenSSL", "CEtcdSystem"]),
-    (5, "Metad", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Service", "CEtcdSystem", "CYAML"]),
-    (5, "StateMachine", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2"]),
-    (5, "APIV2", ["EtcdBase", "EtcdWire", "EtcdHTTP", "Cluster", "Auth", "StoreV2"]),
-    (5, "Doctor", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "EtcdClientCore"]),
-    (5, "Discovery", ["EtcdBase", "EtcdWire", "EtcdPlatform", "CommandLine", "EtcdClientCore", "MemberFlags", "CEtcdSystem"]),
-    (5, "Pods", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "Archives", "Kubernetes", "Service", "CEtcdSystem"]),
+let modules: [(layer: Int, optimization: Optimization, name: String, dependencies: [String])] = [
+    (1, .speed, "EtcdBase", ["CEtcdSystem"]),
+    (2, .speed, "EtcdWire", ["EtcdBase"]),
+    (2, .speed, "EtcdPlatform", ["EtcdBase", "CEtcdOpenSSL", "CEtcdSystem", "CEtcdCAres"]),
+    (2, .none, "TOML", ["EtcdBase"]),
+    (2, .size, "GoRegexp", ["EtcdBase", "CRE2"]),
+    (2, .none, "OpenPGP", ["EtcdBase", "CEtcdOpenSSL", "CEtcdSystem"]),
+    (3, .size, "TextIO", ["EtcdBase", "EtcdPlatform", "CYAML", "CEtcdSystem"]),
+    (3, .speed, "Raft", ["EtcdBase", "EtcdWire"]),
+    (3, .speed, "Storage", ["EtcdBase", "EtcdWire", "CLMDB", "CEtcdOpenSSL", "CEtcdSystem"]),
+    (3, .speed, "EtcdCoordination", ["EtcdBase", "EtcdWire"]),
+    (3, .speed, "EtcdHTTP", ["EtcdBase", "EtcdPlatform", "CEtcdNGHTTP2", "CEtcdSystem"]),
+    (3, .size, "Archives", ["EtcdBase", "EtcdPlatform", "CZstd", "CEtcdOpenSSL", "CEtcdSystem"]),
+    (4, .none, "CommandLine", ["EtcdBase", "EtcdPlatform", "TextIO", "CEtcdSystem", "CStacks"]),
+    (4, .speed, "MVCC", ["EtcdBase", "EtcdWire", "Storage", "CEtcdSystem"]),
+    (4, .speed, "Lease", ["EtcdBase", "EtcdWire", "Storage"]),
+    (4, .speed, "Auth", ["EtcdBase", "EtcdWire", "Storage", "CEtcdOpenSSL", "CCrypt"]),
+    (4, .speed, "StoreV2", ["EtcdBase", "EtcdWire", "Storage"]),
+    (4, .speed, "Exploration", ["EtcdBase", "Raft"]),
+    (4, .speed, "DataFiles", ["EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "CEtcdSystem"]),
+    (4, .speed, "EtcdClientCore", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdCoordination", "EtcdHTTP"]),
+    (4, .speed, "Gateway", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP"]),
+    (4, .speed, "Cluster", ["EtcdBase", "EtcdWire", "Storage", "CEtcdOpenSSL"]),
+    (5, .size, "Kubernetes", ["EtcdBase", "EtcdWire", "CommandLine"]),
+    (5, .size, "Exports", ["EtcdBase", "CommandLine"]),
+    (5, .none, "MemberFlags", ["EtcdBase", "EtcdPlatform", "CommandLine", "CEtcdSystem"]),
+    (5, .speed, "Service", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "CEtcdOpenSSL", "CEtcdSystem", "CStacks"]),
+    (5, .size, "GoTemplate", ["EtcdBase", "CommandLine"]),
+    (5, .speed, "Etcd", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "EtcdClientCore"]),
+    (5, .none, "Doctor", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "EtcdClientCore"]),
+    (5, .speed, "APIV2", ["EtcdBase", "EtcdWire", "EtcdHTTP", "Cluster", "Auth", "StoreV2"]),
+    (5, .speed, "StateMachine", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2"]),
+    (6, .size, "ConfdTemplates", ["EtcdBase", "EtcdPlatform", "GoRegexp", "OpenPGP", "CommandLine", "GoTemplate", "CEtcdOpenSSL", "CEtcdSystem"]),
+    (6, .size, "Metad", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Service", "CEtcdSystem", "CYAML"]),
+    (6, .none, "Discovery", ["EtcdBase", "EtcdWire", "EtcdPlatform", "CommandLine", "EtcdClientCore", "MemberFlags", "CEtcdSystem"]),
+    (6, .none, "Pods", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "Archives", "Kubernetes", "Service", "CEtcdSystem"]),
     (
-        6, "Confd",
-        [
-            "EtcdBase", "EtcdWire", "EtcdPlatform", "TOML", "OpenPGP", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Service", "GoTemplate",
-            "ConfdTemplates", "CEtcdSystem",
-        ]
-    ),
-    (6, "Safeguards", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Auth", "StoreV2", "StateMachine"]),
-    (
-        6, "Offline",
-        [
-            "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "CommandLine", "MVCC", "Cluster", "StoreV2", "DataFiles", "MemberFlags",
-            "StateMachine", "Archives", "CEtcdSystem",
-        ]
-    ),
-    (
-        6, "Console",
+        6, .none, "Console",
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "Kubernetes", "EtcdClientCore", "Gateway", "Service", "Doctor",
             "Exports", "CConsoleFiles", "CEtcdOpenSSL", "CEtcdSystem",
         ]
     ),
-    (7, "Replica", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "StateMachine", "Safeguards"]),
     (
-        7, "Proxy",
+        6, .size, "Offline",
+        [
+            "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "CommandLine", "MVCC", "Cluster", "StoreV2", "DataFiles", "StateMachine", "Archives",
+            "CEtcdSystem",
+        ]
+    ),
+    (6, .speed, "Safeguards", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Auth", "StoreV2", "StateMachine"]),
+    (7, .speed, "Replica", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "StateMachine", "Safeguards"]),
+    (
+        7, .size, "ConfdData",
+        ["EtcdBase", "EtcdWire", "EtcdPlatform", "TOML", "EtcdHTTP", "CommandLine", "EtcdClientCore", "GoTemplate", "ConfdTemplates"]
+    ),
+    (
+        7, .speed, "Proxy",
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Gateway", "MemberFlags", "Service", "Console",
             "CEtcdSystem",
         ]
     ),
     (
-        7, "BackupService",
+        7, .size, "EtcdctlCore",
         [
-            "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Service", "Offline", "Archives",
-            "CEtcdOpenSSL", "CEtcdSystem",
+            "EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "MVCC", "Auth", "EtcdClientCore", "Exports", "Service", "Offline",
+            "CEtcdSystem",
+        ]
+    ),
+    (7, .size, "Inspection", ["EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "CommandLine", "StoreV2", "Kubernetes", "Cluster", "Offline"]),
+    (
+        7, .none, "Restoration",
+        [
+            "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "CommandLine", "MVCC", "StoreV2", "DataFiles", "MemberFlags", "Cluster",
+            "StateMachine", "Offline", "CEtcdSystem",
         ]
     ),
     (
-        7, "EtcdutlCommands",
-        [
-            "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "CommandLine", "MVCC", "Cluster", "StoreV2", "DataFiles", "MemberFlags",
-            "StateMachine", "Archives", "Kubernetes", "Offline", "CEtcdSystem",
-        ]
-    ),
-    (
-        8, "EtcdctlCommands",
-        [
-            "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "EtcdCoordination", "EtcdHTTP", "CommandLine", "Kubernetes", "EtcdClientCore",
-            "MemberFlags",
-            "MVCC", "Auth", "DataFiles", "Archives", "Offline", "EtcdutlCommands", "CEtcdSystem",
-            "StoreV2", "Gateway", "Service", "APIV2", "Doctor", "Console", "Exports",
-        ]
-    ),
-    (
-        8, "Simulation",
+        8, .speed, "Simulation",
         [
             "EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "StateMachine", "Safeguards", "Replica",
             "Exploration",
         ]
     ),
-    (8, "Peer", ["EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdHTTP", "Cluster", "DataFiles", "Replica", "CEtcdSystem"]),
+    (8, .speed, "Peer", ["EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdHTTP", "Cluster", "DataFiles", "Replica", "CEtcdSystem"]),
     (
-        8, "MemberPages",
+        8, .speed, "MemberPages",
         ["EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "EtcdHTTP", "CommandLine", "Cluster", "StoreV2", "Service", "Replica", "APIV2"]
     ),
     (
-        9, "Member",
+        8, .none, "Confd",
+        [
+            "EtcdBase", "EtcdWire", "EtcdPlatform", "TOML", "OpenPGP", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Service", "ConfdTemplates",
+            "ConfdData", "CEtcdSystem",
+        ]
+    ),
+    (
+        8, .none, "BackupService",
+        [
+            "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Service", "Offline", "Archives",
+            "Restoration", "CEtcdOpenSSL", "CEtcdSystem",
+        ]
+    ),
+    (
+        8, .none, "EtcdutlCommands",
+        [
+            "EtcdBase", "EtcdPlatform", "Storage", "CommandLine", "Cluster", "StoreV2", "DataFiles", "MemberFlags", "StateMachine", "Offline",
+            "Inspection", "Restoration", "CEtcdSystem",
+        ]
+    ),
+    (
+        9, .speed, "Member",
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdCoordination", "EtcdHTTP", "CommandLine", "MVCC", "Cluster", "Auth",
             "StoreV2", "DataFiles", "Gateway", "MemberFlags", "Service", "StateMachine", "Safeguards", "Replica", "APIV2", "Discovery", "Peer",
@@ -121,7 +156,15 @@ let modules: [(layer: Int, name: String, dependencies: [String])] = [
         ]
     ),
     (
-        10, "DiscoveryService",
+        9, .none, "EtcdctlCommands",
+        [
+            "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "EtcdCoordination", "EtcdHTTP", "CommandLine", "Kubernetes", "EtcdClientCore",
+            "MemberFlags", "MVCC", "DataFiles", "Archives", "Offline", "EtcdutlCommands", "StoreV2", "Gateway", "Service", "APIV2", "Doctor",
+            "Console", "Exports", "EtcdctlCore", "Restoration", "CEtcdSystem",
+        ]
+    ),
+    (
+        10, .none, "DiscoveryService",
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "StoreV2", "EtcdClientCore", "MemberFlags", "Service", "APIV2",
             "Member", "CEtcdSystem",
@@ -135,11 +178,11 @@ let sourceFolders: [String: [String]] = [
         "EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "StateMachine", "Safeguards", "Replica",
         "Simulation", "Exploration",
     ],
-    "Platform": ["EtcdPlatform", "EtcdHTTP", "CommandLine", "Service", "Gateway"],
+    "Platform": ["EtcdPlatform", "EtcdHTTP", "TextIO", "CommandLine", "Service", "Gateway"],
     "Client": ["EtcdCoordination", "EtcdClientCore", "Etcd"],
     "Member": ["MemberFlags", "DataFiles", "APIV2", "Discovery", "Pods", "Peer", "MemberPages", "Member"],
-    "Services": ["Proxy", "BackupService", "DiscoveryService", "Console", "ConfdTemplates", "Confd", "Metad"],
-    "Tools": ["Doctor", "Offline", "EtcdutlCommands", "EtcdctlCommands"],
+    "Services": ["Proxy", "BackupService", "DiscoveryService", "Console", "ConfdTemplates", "ConfdData", "Confd", "Metad"],
+    "Tools": ["Doctor", "Restoration", "Offline", "Inspection", "EtcdutlCommands", "EtcdctlCore", "EtcdctlCommands"],
     "Formats": ["TOML", "GoRegexp", "GoTemplate", "OpenPGP", "Archives", "Kubernetes", "Exports"],
 ]
 
@@ -197,12 +240,15 @@ let tests: [(name: String, dependencies: [String])] = [
     ("EtcdTests", ["EtcdBase", "EtcdWire", "EtcdHTTP", "EtcdClientCore", "Etcd"]),
     ("GatewayTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "Gateway", "CEtcdSystem", "TestSupport"]),
     ("APIV2Tests", ["EtcdBase", "EtcdWire", "EtcdHTTP", "Cluster", "Auth", "StoreV2", "APIV2"]),
-    ("CommandLineTests", ["EtcdBase", "EtcdPlatform", "CommandLine", "MemberFlags"]),
+    ("CommandLineTests", ["EtcdBase", "EtcdPlatform", "TextIO", "CommandLine", "MemberFlags"]),
     ("ServiceTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "Service", "CEtcdSystem", "TestSupport"]),
     ("DiscoveryTests", ["EtcdBase", "EtcdPlatform", "CommandLine", "MemberFlags", "Discovery", "TestSupport"]),
     ("PodsTests", ["EtcdBase", "Pods", "TestSupport"]),
     ("BackupServiceTests", ["EtcdBase", "EtcdPlatform", "CommandLine", "Offline", "BackupService", "TestSupport"]),
-    ("EtcdctlTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "CommandLine", "EtcdClientCore", "Doctor", "Exports", "EtcdctlCommands"]),
+    (
+        "EtcdctlTests",
+        ["EtcdBase", "EtcdWire", "EtcdPlatform", "CommandLine", "EtcdClientCore", "Doctor", "Exports", "EtcdctlCore", "EtcdctlCommands"]
+    ),
     (
         "MemberTests",
         [
@@ -234,7 +280,8 @@ let tests: [(name: String, dependencies: [String])] = [
     (
         "FuzzTests",
         [
-            "EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdHTTP", "CommandLine", "MVCC", "DataFiles", "MemberFlags", "Peer",
+            "EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdHTTP", "TextIO", "CommandLine", "MVCC", "DataFiles", "MemberFlags",
+            "Peer",
             "Archives", "Kubernetes", "Exports", "Offline", "EtcdctlCommands", "CEtcdSystem", "TestSupport",
         ]
     ),
@@ -300,8 +347,8 @@ let moduleTargets: [Target] = modules.map { module in
     let libraries: [String] = module.dependencies.flatMap { linkedLibraries[$0] ?? [] }
     return .target(
         name: module.name, dependencies: module.dependencies.map { .init(stringLiteral: $0) },
-        path: path(of: module.name, in: "Sources", sourceFolders), exclude: excluded[module.name] ?? [], swiftSettings: settings,
-        linkerSettings: libraries.map { .linkedLibrary($0) })
+        path: path(of: module.name, in: "Sources", sourceFolders), exclude: excluded[module.name] ?? [],
+        swiftSettings: settings + releaseSettings(module.optimization), linkerSettings: libraries.map { .linkedLibrary($0) })
 }
 
 let executableTargets: [Target] = executables.map { executable in

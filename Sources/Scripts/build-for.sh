@@ -31,4 +31,5 @@ exec unshare $namespace sh -ec '
         mkdir -p "$compiler$folder"
         mount --rbind "$folder" "$compiler$folder"
     done
-    exec unshare --root="$compiler" --wd="$0" /usr/bin/env -i HOME=/tmp PATH=/usr/libexec/swift/bin:/usr/bin swift build "$@"' "$root" "$@"
+    exec unshare --root="$compiler" --wd="$0" /usr/bin/env -i HOME=/tmp PATH=/usr/libexec/swift/bin:/usr/bin \
+        ETCD_OPTIMIZE_BY_TABLE="${ETCD_OPTIMIZE_BY_TABLE:-}" swift build "$@"' "$root" "$@"

@@ -6,6 +6,8 @@
 set -eu
 root=$(cd "$(dirname "$0")/../.." && pwd)
 cd "$root"
+# Package.swift then optimizes each module as its table says.
+export ETCD_OPTIMIZE_BY_TABLE=1
 target=${RELEASE_FOR:-}
 scratch=.build/static${target:+-$target}
 dist=.build/dist${target:+-$target}

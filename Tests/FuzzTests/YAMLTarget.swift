@@ -1,6 +1,7 @@
 import MemberFlags
 
 @testable import CommandLine
+@testable import TextIO
 
 extension FuzzTarget {
     /// The configuration file.

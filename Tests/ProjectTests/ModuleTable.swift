@@ -5,6 +5,7 @@ import Foundation
 struct ModuleTable {
     struct Module {
         let layer: Int
+        let optimization: String
         let name: String
         let dependencies: Set<String>
     }
@@ -27,8 +28,8 @@ struct ModuleTable {
     init(root: URL) throws {
         self.root = root
         let manifest = try String(contentsOf: root.appending(path: "Package.swift"), encoding: .utf8)
-        modules = manifest.matches(of: #/^    \(\s*(\d+), "(\w+)",\s*\[([^\]]*)\]\s*\)/#.anchorsMatchLineEndings()).map {
-            Module(layer: Int($0.1)!, name: String($0.2), dependencies: Self.names(in: $0.3))
+        modules = manifest.matches(of: #/^    \(\s*(\d+), \.(\w+), "(\w+)",\s*\[([^\]]*)\]\s*\)/#.anchorsMatchLineEndings()).map {
+            Module(layer: Int($0.1)!, optimization: String($0.2), name: String($0.3), dependencies: Self.names(in: $0.4))
         }
         let section = manifest.split(separator: "let executables").last?.split(separator: "let tests").first ?? ""
         executables = section.matches(of: #/\(\s*"([\w-]+)",\s*\[([^\]]*)\]\s*\)/#).map {

@@ -47,6 +47,27 @@ import Testing
         #expect(!manifest.contains(".executable(name:"))
     }
 
+    @Test func `every module of the request path is optimized`() throws {
+        let servers: Set<String> = [
+            "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "StateMachine", "Safeguards", "Replica", "DataFiles", "Gateway",
+            "Service", "APIV2", "Peer",
+            "MemberPages", "Member", "Proxy",
+        ]
+        for name in try servers.union(needed(by: "EtcdClientCore")).subtracting(table.systemLibraries) {
+            let module = try #require(table.modules.first { $0.name == name })
+            #expect(module.optimization == "speed", "\(name)")
+        }
+    }
+
+    @Test func `a release is built as the table says, without assertions`() throws {
+        func text(_ path: String) throws -> String { try String(contentsOf: table.root.appending(path: path), encoding: .utf8) }
+        #expect(try text("Package.swift").contains(#""-Onone", "-assert-config", "Release""#))
+        #expect(try text("Package.swift").contains(#"environment["ETCD_OPTIMIZE_BY_TABLE"] == "1""#))
+        #expect(try text("Sources/Scripts/release.sh").contains("\nexport ETCD_OPTIMIZE_BY_TABLE=1\n"))
+        #expect(try text("Sources/Scripts/build-for.sh").contains("ETCD_OPTIMIZE_BY_TABLE="))
+        #expect(try text("docker/Dockerfile").contains("release.sh etcd-suite"))
+    }
+
     @Test(arguments: [
         ("EtcdPlatform", "EtcdWire"), ("Etcd", "CLMDB"), ("Service", "CLMDB"), ("Proxy", "CLMDB"), ("BackupService", "Member"),
         ("BackupService", "EtcdutlCommands"), ("CommandLine", "MemberFlags"), ("Replica", "EtcdPlatform"), ("Simulation", "EtcdPlatform"),

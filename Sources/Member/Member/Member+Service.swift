@@ -9,6 +9,7 @@ extension Member {
 
     /// Puts in force what can change while the member runs, and names the rest. No connection ends by it. Settings that are not valid change
     /// nothing.
+    @_optimize(none)
     func readSettingsAgain() {
         service.tell(.reloading)
         defer { if isReady { service.tell(.ready) } }

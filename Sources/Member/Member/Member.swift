@@ -84,6 +84,7 @@ package final class Member {
     }
 
     /// Opens the data directory, recovers, and starts all threads but the caller's. `run` then serves.
+    @_optimize(none)
     package init(_ flags: EtcdConfiguration, logger: Logger, pod: PodLink? = nil, settingsSource: @escaping SettingsSource) throws(StartError) {
         self.pod = pod
         self.flags = flags
@@ -157,6 +158,7 @@ package final class Member {
         }
     }
 
+    @_optimize(none)
     private func makeClientLoops(
         _ count: Int, _ connections: ConnectionShares, _ status: SharedStatus, _ clusterID: ClusterID, _ console: ConsoleSettings?
     ) throws(StartError) -> [ClientLoop] {
@@ -200,6 +202,7 @@ package final class Member {
 
     /// Every loop accepts from every listener, so that none depends on another being idle, and gives the connection to the loop that
     /// has the fewest.
+    @_optimize(none)
     private func serveClients(_ listeners: [Listener], _ httpListeners: [Listener], _ metricsListeners: [Listener]) throws(SystemError) {
         let serving = clients.dropLast(metricsListeners.isEmpty ? 0 : 1)
         for client in serving {
@@ -214,6 +217,7 @@ package final class Member {
         }
     }
 
+    @_optimize(none)
     private func openListeners(
         _ urls: [TransportURL], _ credentials: TLSCredentials?, _ purpose: String, flag: String, listensAtOnce: Bool = true
     ) throws(StartError) -> [Listener] {
@@ -228,6 +232,7 @@ package final class Member {
         return listeners
     }
 
+    @_optimize(none)
     private func makePeers(_ found: Bootstrapped, _ connections: ConnectionShares.Share, _ status: SharedStatus, _ dialer: Dialer) -> PeerThread {
         var identity = PeerIdentity(
             memberID: found.memberID, clusterID: found.clusterID, serverVersion: Release.etcdVersion.description,
@@ -250,6 +255,7 @@ package final class Member {
     }
 
     /// Starts all threads but that of the peers, whose listeners come first.
+    @_optimize(none)
     private func start(
         _ found: Bootstrapped, _ connections: ConnectionShares, _ status: SharedStatus, _ dialer: Dialer
     ) throws(StartError) -> PeerThread {
@@ -320,6 +326,7 @@ package final class Member {
         tracing = exporter
     }
 
+    @_optimize(none)
     private func openAuditLog() throws(StartError) {
         guard let path = flags.auditLog else { return }
         do {
@@ -392,6 +399,7 @@ package final class Member {
         }
     }
 
+    @_optimize(none)
     private func becameReady() {
         guard !isStopping else { return }
         isReady = true
@@ -435,6 +443,7 @@ package final class Member {
     }
 
     /// No call gets time to finish. The database gets its last batch, since it may be all that is left.
+    @_optimize(none)
     private func lost(_ what: String) {
         guard !hasLostFile else { return }
         (hasLostFile, isStopping) = (true, true)

@@ -4,6 +4,7 @@ import EtcdClientCore
 import EtcdPlatform
 import EtcdWire
 import Offline
+import Restoration
 
 /// Makes one backup: downloads a snapshot, restores it on trial, and gives it to the storage only if it holds all that was acknowledged before, and
 /// another member has the same data. A member whose snapshot fails is left out, and the next one is asked.

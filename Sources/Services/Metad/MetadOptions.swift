@@ -11,6 +11,7 @@ struct MetadOptions {
 
     private static let keys = MetadSettings.flags.filter { !["config", "version", "pprof"].contains($0.name) }
 
+    @_optimize(none)
     init(_ given: CommandFlags) throws(UsageError) {
         flags = given
         let path = given.text("config")
@@ -33,6 +34,7 @@ struct MetadOptions {
         do throws(YAMLError) { return try YAMLParser.parse(bytes) } catch { throw UsageError("\(path), \(error)", status: 2) }
     }
 
+    @_optimize(none)
     private mutating func take(_ pair: YAMLNode.Pair, at place: String) throws(UsageError) {
         guard let flag = Self.keys.first(where: { $0.name == pair.key.lowercased() }) else {
             // `password:secret` without a space would be a key.

@@ -42,6 +42,7 @@ struct MetadSettings {
         CommandFlag("version", nil, .bool, "false", "print the version of this program"),
     ]
 
+    @_optimize(none)
     init(_ given: CommandFlags) throws(UsageError) {
         let source = try MetadOptions(given)
         warnings = source.warnings
@@ -75,6 +76,7 @@ struct MetadSettings {
         return url
     }
 
+    @_optimize(none)
     private mutating func readProxies(_ source: MetadOptions) throws(UsageError) {
         var networks = source.list("trusted_proxies")
         if source.flags.isSet("xff"), !source.flags.bool("xff") {
@@ -95,6 +97,7 @@ struct MetadSettings {
         }
     }
 
+    @_optimize(none)
     private mutating func readBackend(_ source: MetadOptions) throws(UsageError) {
         let flags = source.flags
         guard flags.text("backend") != "local" else {

@@ -111,6 +111,7 @@ enum ProxyFlags {
 
     /// `given`, with the flags that only the environment sets. A Compose file uses the variables, which an earlier build ignores. The gateway
     /// has no use for those about the web, which a file may set for all modes.
+    @_optimize(none)
     static func completed(_ given: CommandFlags, _ environment: [(name: String, value: String)], isGateway: Bool = false) throws(UsageError)
         -> CommandFlags
     {

@@ -12,6 +12,7 @@ extension ProxyProgram {
     ]
 
     /// `etcd --proxy`. Returns the exit status. `findPeers` is called only if the data directory lists no members.
+    @_optimize(none)
     package static func serveAsEtcd(_ flags: EtcdConfiguration, _ findPeers: () throws -> [TransportURL], _ dialer: Dialer, _ logger: Logger) -> Int32
     {
         let file = ClusterFile(directory: flags.proxyDirectory, logger: logger)

@@ -41,6 +41,7 @@ package enum ProxyProgram {
     ) { input in serve(.http, input.flags) }
 
     /// Also the command `etcd gateway start`.
+    @_optimize(none)
     static func gateway(isUpstreamCommand: Bool) -> Command {
         Command(isUpstreamCommand ? "start" : "gateway", "Forward connections without inspecting them", flags: ProxyFlags.gateway) { input in
             let settings: TunnelSettings

@@ -8,6 +8,7 @@ import MemberFlags
 
 extension ProxySettings {
     /// For `etcd --proxy`, and for a member that has come too late for its cluster.
+    @_optimize(none)
     init(_ flags: EtcdConfiguration, _ peers: MemberSource.Peers) {
         let role = flags.proxy ?? flags.settings.map { EtcdConfiguration.ProxyRole($0) } ?? EtcdConfiguration.ProxyRole()
         var client = ClientConfiguration(endpoints: [])

@@ -56,6 +56,7 @@ struct ProxySettings: Sendable {
         self.members = members
     }
 
+    @_optimize(none)
     init(_ mode: Mode, _ flags: CommandFlags, isUpstreamCommand: Bool = false) throws(UsageError) {
         let security = try Self.security(flags)
         let isAutomatic = flags.bool("auto-tls")
@@ -130,6 +131,7 @@ struct ProxySettings: Sendable {
     }
 
     /// As in etcd, a size or a timeout of zero or less selects a built-in value.
+    @_optimize(none)
     private mutating func setLimits(_ flags: CommandFlags) {
         // In etcd, this flag does not apply to gRPC connections.
         let streams: UInt64 = isUpstreamCommand ? 0 : flags.uint("max-concurrent-streams")
@@ -155,6 +157,7 @@ struct ProxySettings: Sendable {
         return try url("metrics-addr", "\(scheme == "tcp://" ? "http://" : scheme)\(server)")
     }
 
+    @_optimize(none)
     private static func security(_ flags: CommandFlags) throws(UsageError) -> TransportSecurity {
         var security = TransportSecurity()
         let (certificate, key) = (flags.text("cert-file"), flags.text("key-file"))

@@ -4,6 +4,7 @@ import EtcdClientCore
 import EtcdHTTP
 import EtcdPlatform
 import EtcdWire
+import EtcdctlCore
 
 /// The context of one run of a command: its arguments and flags, the environment, the output format, and the client.
 ///
@@ -216,19 +217,4 @@ extension EtcdClient {
         reachTimeout = silenceMax.take()?.seconds ?? timeout ?? reachTimeout
         timeout = nil
     }
-}
-
-extension ClientError {
-    /// The error that ends the tool for this reason.
-    var exit: ExitError { ExitError(exitStatus, description) }
-
-    /// The official etcdctl signs in when it connects, so that a wrong password counts as a failed connection.
-    fileprivate var exitStatus: Int32 { isRefusedLogin ? ExitError.Status.badConnection : ExitError.Status.error }
-
-    var isRefusedLogin: Bool { message.contains("authentication failed") }
-}
-
-/// Makes a call whose failure ends the tool; `explain` can add to the error's text.
-func attempt<R>(_ explain: (String) -> String = { $0 }, _ body: () throws(ClientError) -> R) throws(ExitError) -> R {
-    do throws(ClientError) { return try body() } catch { throw ExitError(error.exitStatus, explain(error.description)) }
 }

@@ -2,6 +2,7 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdPlatform
+import EtcdctlCore
 
 /// The endpoints that a domain's DNS records list, for `--discovery-srv`.
 enum DiscoveredEndpoints {

@@ -1,6 +1,7 @@
 import CommandLine
 import EtcdBase
 import EtcdPlatform
+import EtcdctlCore
 import Glibc
 
 /// The tool's commands, and the flags that they have in common.

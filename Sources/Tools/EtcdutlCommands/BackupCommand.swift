@@ -1,5 +1,6 @@
 import CommandLine
 import EtcdPlatform
+import Inspection
 import Offline
 
 /// `etcdutl backup`.
@@ -25,7 +26,7 @@ enum BackupCommand {
             CommandFlag("with-v3", nil, .bool, "true", "also copy the v3 keys; if false, the member may keep running"),
         ]
     ) { input in
-        EtcdutlProgram.reporting { () throws(ToolError) in
+        ToolError.reporting { () throws(ToolError) in
             _ = try ReportFormat(input)
             let flags = input.flags
             try DataBackup(

@@ -1,5 +1,6 @@
 import CommandLine
 import EtcdPlatform
+import Inspection
 import Offline
 
 /// `etcdutl certificates`: an authority, and what it signs for the members and clients of a cluster. etcd's tool has no such command.
@@ -28,7 +29,7 @@ enum CertificatesCommand {
             CommandFlag("days", nil, .uint, "365", "how long new certificates are valid"),
         ]
     ) { input in
-        EtcdutlProgram.reporting { () throws(ToolError) in
+        ToolError.reporting { () throws(ToolError) in
             do throws(TLSError) { try make(input) } catch { throw ToolError("\(error)") }
         }
     }

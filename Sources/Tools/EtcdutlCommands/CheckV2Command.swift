@@ -2,6 +2,7 @@ import CommandLine
 import DataFiles
 import EtcdBase
 import EtcdPlatform
+import Inspection
 import Offline
 import Storage
 import StoreV2
@@ -20,7 +21,7 @@ enum CheckV2Command {
             CommandFlag("wal-dir", nil, .string, "", "directory of the member's log, if it is not in --data-dir"),
         ]
     ) { input in
-        EtcdutlProgram.reporting { () throws(ToolError) in
+        ToolError.reporting { () throws(ToolError) in
             try ReaderProcess.avoidIDOfMember(in: input.flags.text("data-dir"))
             let found = try V2Remains(MemberFiles(input.flags.text("data-dir"), log: input.flags.text("wal-dir")))
             if let problem = found.problem { throw ToolError(problem) }

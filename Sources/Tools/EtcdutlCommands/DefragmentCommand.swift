@@ -1,6 +1,7 @@
 import CommandLine
 import EtcdBase
 import EtcdPlatform
+import Inspection
 import Offline
 import Storage
 
@@ -12,7 +13,7 @@ enum DefragmentCommand {
         examples: "etcdutl defrag --data-dir /var/lib/etcd",
         flags: [CommandFlag("data-dir", nil, .string, "", "data directory of the member; required", isRequired: true)]
     ) { input in
-        EtcdutlProgram.reporting { () throws(ToolError) in
+        ToolError.reporting { () throws(ToolError) in
             _ = try ReportFormat(input)
             try run(StoppedMember(input.flags.text("data-dir"), input.flags))
         }

@@ -3,6 +3,7 @@ import CommandLine
 import EtcdBase
 import EtcdPlatform
 import Glibc
+import Inspection
 import Offline
 
 /// `etcdutl`: works on data directories and snapshot files, never on a running member. It never changes a snapshot file.
@@ -40,29 +41,5 @@ package enum EtcdutlProgram {
     private static let version = Command("version", "Print the version of this program and of its API") { _ in
         StandardStreams.output(OutputVersion.current.versionText(of: "etcdutl"))
         return 0
-    }
-
-    /// Runs `body` and prints its error.
-    static func reporting(_ body: () throws(ToolError) -> Void) -> Int32 {
-        do throws(ToolError) {
-            try body()
-            return 0
-        } catch {
-            StandardStreams.error("Error: \(error)\n")
-            return error.status
-        }
-    }
-}
-
-/// How results are printed.
-enum ReportFormat: String {
-    case simple, table, fields, json
-
-    init(_ input: CommandInput) throws(ToolError) {
-        let name = input.flags.text("write-out")
-        guard let format = ReportFormat(rawValue: name) else {
-            throw ToolError(name == "protobuf" ? "protobuf not supported as output format" : "unsupported output format", status: 4)
-        }
-        self = format
     }
 }

@@ -1,5 +1,6 @@
 import CommandLine
 import EtcdBase
+import Inspection
 import Offline
 
 /// `etcdutl hashkv`: the hash that members compare with each other, computed for a snapshot file or a stopped member's database.
@@ -10,7 +11,7 @@ enum HashKVCommand {
         examples: "etcdutl hashkv backup.db",
         flags: [CommandFlag("rev", nil, .int, "0", "hash only up to this revision (0: the latest)")] + OpenedDatabase.flags
     ) { input in
-        EtcdutlProgram.reporting { () throws(ToolError) in
+        ToolError.reporting { () throws(ToolError) in
             let format = try ReportFormat(input)
             guard input.arguments.count == 1 else { throw ToolError("hashkv requires exactly one argument", status: 128) }
             let revision = input.flags.int("rev")

@@ -3,6 +3,7 @@ import CommandLine
 import DataFiles
 import EtcdBase
 import EtcdPlatform
+import Inspection
 import Offline
 import StateMachine
 import Storage
@@ -29,7 +30,7 @@ enum MigrateCommand {
             CommandFlag("force", nil, .bool, "false", "continue even if members of that release may not start in this cluster"),
         ]
     ) { input in
-        EtcdutlProgram.reporting { () throws(ToolError) in
+        ToolError.reporting { () throws(ToolError) in
             _ = try ReportFormat(input)
             let target = try target(input.flags.text("target-version"))
             let member = try StoppedMember(input.flags.text("data-dir"), log: input.flags.text("wal-dir"), timeout: input.flags.duration("timeout"))

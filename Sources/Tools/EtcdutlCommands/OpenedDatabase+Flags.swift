@@ -1,4 +1,5 @@
 import CommandLine
+import Inspection
 import Offline
 
 /// The file of `snapshot status` and of `hashkv`.

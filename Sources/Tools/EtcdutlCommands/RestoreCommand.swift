@@ -2,8 +2,10 @@ import Cluster
 import CommandLine
 import EtcdBase
 import EtcdPlatform
+import Inspection
 import MemberFlags
 import Offline
+import Restoration
 
 /// `etcdutl snapshot restore`: its flags, and the new cluster that they describe.
 enum RestoreCommand {
@@ -41,7 +43,7 @@ enum RestoreCommand {
                 UnpackedFile.identityFlag, StoredFiles.uncommittedFlag,
             ]
         ) { input in
-            EtcdutlProgram.reporting { () throws(ToolError) in
+            ToolError.reporting { () throws(ToolError) in
                 _ = try ReportFormat(input)
                 // Only a call that fails anyway gets the answer of etcdutl 3.5; later releases need no --data-dir.
                 if input.arguments.isEmpty, input.path.first == "etcdutl", !input.flags.isSet("data-dir") {

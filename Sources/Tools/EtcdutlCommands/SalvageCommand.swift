@@ -2,6 +2,7 @@ import CommandLine
 import DataFiles
 import EtcdBase
 import EtcdPlatform
+import Inspection
 import Offline
 import Storage
 
@@ -28,7 +29,7 @@ enum SalvageCommand {
             CommandFlag("wal-dir", nil, .string, "", "log of the member, if it is not in its data directory"),
         ]
     ) { input in
-        EtcdutlProgram.reporting { () throws(ToolError) in
+        ToolError.reporting { () throws(ToolError) in
             _ = try ReportFormat(input)
             guard input.arguments.count == 1 else { throw ToolError("snapshot salvage requires exactly one argument", status: 128) }
             let name = input.arguments[0]

@@ -1,5 +1,6 @@
 import CommandLine
 import EtcdBase
+import Inspection
 import Offline
 import Storage
 
@@ -15,7 +16,7 @@ enum StatusCommand {
             """,
         examples: "etcdutl snapshot status backup.db -w table", flags: OpenedDatabase.flags
     ) { input in
-        EtcdutlProgram.reporting { () throws(ToolError) in
+        ToolError.reporting { () throws(ToolError) in
             let format = try ReportFormat(input)
             guard input.arguments.count == 1 else { throw ToolError("snapshot status requires exactly one argument", status: 128) }
             do throws(ToolError) {

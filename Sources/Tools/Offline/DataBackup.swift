@@ -12,9 +12,9 @@ import StoreV2
 /// takes it for one of its own. Members and their changes are left out. In their place stands one that does not exist: without the flag nothing
 /// starts by accident. The place in the log stays, since database, `.snap` file and log are held against each other by it.
 package struct DataBackup {
-    var directory: String
+    package var directory: String
     /// Empty: inside the directory. The same holds for `targetLog`.
-    var log: String
+    package var log: String
     var target: String
     var targetLog: String
     /// Only a stopped member's keys of the v3 API can be copied. Those of the v2 API can also be read while the member runs.

@@ -3,18 +3,18 @@ import EtcdPlatform
 import Synchronization
 
 /// The comparison of a snapshot with its digest, for a thread of its own. Other threads see how far it is and what it has found.
-final class DigestCheck: Sendable {
+package final class DigestCheck: Sendable {
     private let path: String
     private let state = Mutex<(bytesRead: Int, fault: ToolError?)>((0, nil))
     private let isWanted = Atomic(true)
 
     /// Throws if there is no digest.
-    init(of input: borrowing SnapshotInput) throws(ToolError) {
+    package init(of input: borrowing SnapshotInput) throws(ToolError) {
         try SnapshotInput.checkHasDigest(input.bytes, path: input.path)
         path = input.path
     }
 
-    func run() {
+    package func run() {
         // The threads that import wait for each other again and again, and should not wait for this one too.
         Thread.setComputesLong(true)
         do throws(ToolError) {
@@ -27,10 +27,10 @@ final class DigestCheck: Sendable {
     }
 
     /// The restore has failed for another reason.
-    func stop() { isWanted.store(false, ordering: .relaxed) }
+    package func stop() { isWanted.store(false, ordering: .relaxed) }
 
-    var bytesRead: Int { state.withLock { $0.bytesRead } }
+    package var bytesRead: Int { state.withLock { $0.bytesRead } }
 
     /// Why the file cannot be restored; nil as long as nothing is known.
-    var fault: ToolError? { state.withLock { $0.fault } }
+    package var fault: ToolError? { state.withLock { $0.fault } }
 }

@@ -3,7 +3,7 @@ import EtcdPlatform
 
 extension Files {
     /// Makes a durable copy under a name that is not in use.
-    static func copy(_ source: String, to target: String) throws(FileError) {
+    package static func copy(_ source: String, to target: String) throws(FileError) {
         let from = try FileDescriptor(source)
         let to = try FileDescriptor(target, [.write, .create, .exclusive])
         var buffer = ByteBuffer()

@@ -8,7 +8,7 @@ import StoreV2
 /// The files of a member, ours or a Go one, for tools that read them and change nothing. The member may run, unless `lock` is held.
 package struct MemberFiles {
     let snap: String
-    let log: String
+    package let log: String
 
     /// `log`: empty for the place inside the data directory.
     package init(_ directory: String, log: String) throws(ToolError) {
@@ -22,7 +22,7 @@ package struct MemberFiles {
     package var database: String? { DatabaseChoice.current(in: snap, log: log) == "\(snap)/lmdb" ? "\(snap)/lmdb" : nil }
 
     /// Keeps a member from running as long as the result lives. Waits for one that is still stopping.
-    func lock(timeout: Interval) throws(ToolError) -> FileDescriptor {
+    package func lock(timeout: Interval) throws(ToolError) -> FileDescriptor {
         let limit = Clock.now + timeout
         let waker = Waker()
         while true {

@@ -10,7 +10,7 @@ import Storage
 package final class OpenedDatabase {
     package let files: StoredFiles
     /// As it is stored, without the log.
-    let file: UnpackedFile
+    package let file: UnpackedFile
     let stored: Result<StoredDatabase, any Error>
     /// Known after `current`.
     package private(set) var findings = LogFindings()
@@ -32,7 +32,7 @@ package final class OpenedDatabase {
 
     /// A file with all that the member has committed: the stored one, or a bbolt file without a digest. `work`: a directory for files with names,
     /// which a kill would leave behind; nil for that of the copies.
-    func current(workingIn work: String? = nil) throws(ToolError) -> String {
+    package func current(workingIn work: String? = nil) throws(ToolError) -> String {
         if !isLogRead {
             isLogRead = true
             try applyLog(workingIn: work)
@@ -48,7 +48,7 @@ package final class OpenedDatabase {
     }
 
     /// `message` with the user's file in place of the copies.
-    func naming(_ message: String) -> String { file.naming(replayed?.naming(files.path, in: message) ?? message) }
+    package func naming(_ message: String) -> String { file.naming(replayed?.naming(files.path, in: message) ?? message) }
 
     /// For a reader that is better served by the stored data than by none.
     func goOnWithoutLog(after error: ToolError) { findings = LogFindings(lack: "\(error). The database is taken as it is, without its last changes") }

@@ -2,9 +2,9 @@ import EtcdBase
 import Glibc
 
 /// Paths as users write them.
-enum PathText {
+package enum PathText {
     /// The absolute path without empty parts and ".". Two texts for one place then become equal, unless links are involved.
-    static func absolute(_ path: String) -> String {
+    package static func absolute(_ path: String) -> String {
         let parts = (path.hasPrefix("/") ? path : workingDirectory + "/" + path).split(separator: "/").filter { $0 != "." }
         return "/" + parts.joined(separator: "/")
     }

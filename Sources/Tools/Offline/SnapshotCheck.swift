@@ -72,7 +72,7 @@ package enum SnapshotCheck {
     }
 
     /// No member would start on the result.
-    static func checkVersion(of backend: borrowing Backend, name: String) throws(ToolError) {
+    package static func checkVersion(of backend: borrowing Backend, name: String) throws(ToolError) {
         let newest = ClusterVersions.newestServed(by: ReplicatedState.Configuration().version)
         let rows = [backend.value(.cluster, key: Array("clusterVersion".utf8)), backend.value(.meta, key: MetaKey.storageVersion.bytes)]
         guard let version = rows.compactMap({ $0.flatMap { Version(String(decoding: $0, as: UTF8.self)) } }).max(), version.minorRelease > newest

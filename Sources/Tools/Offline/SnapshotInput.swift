@@ -5,9 +5,9 @@ import Storage
 /// A snapshot file from a user: a bbolt database, followed by the sha256 of its bytes if `snapshot save` wrote it (formats.md
 /// §6). It is never changed.
 package struct SnapshotInput: ~Copyable {
-    let path: String
+    package let path: String
     private let file: FileDescriptor
-    let bytes: Int
+    package let bytes: Int
 
     package init(_ path: String) throws(ToolError) {
         let file = try Self.reporting { () throws(FileError) in try FileDescriptor(path) }
@@ -32,7 +32,7 @@ package struct SnapshotInput: ~Copyable {
         }
     }
 
-    func checkDigest(_ progress: (Int) -> Bool) throws(ToolError) { try Self.checkDigest(of: file, progress) }
+    package func checkDigest(_ progress: (Int) -> Bool) throws(ToolError) { try Self.checkDigest(of: file, progress) }
 
     /// Compares the digest of a snapshot with the bytes before it. `progress` receives the number of bytes read so far, and returns whether to go on.
     package static func checkDigest(of file: borrowing FileDescriptor, _ progress: (Int) -> Bool) throws(ToolError) {

@@ -8,3 +8,8 @@ package struct ToolError: Error, CustomStringConvertible {
         self.status = status
     }
 }
+
+/// Any error of `body`, as the failure of a command.
+package func reported<Value>(_ body: () throws -> Value) throws(ToolError) -> Value {
+    do { return try body() } catch { throw error as? ToolError ?? ToolError("\(error)") }
+}

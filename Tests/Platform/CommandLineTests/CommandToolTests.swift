@@ -3,6 +3,7 @@ import Synchronization
 import Testing
 
 @testable import CommandLine
+@testable import TextIO
 
 /// The output of a tool.
 private final class Printed: Sendable {

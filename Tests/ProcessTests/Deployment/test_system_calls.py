@@ -53,14 +53,23 @@ def test_the_code_has_no_call_that_the_unit_forbids():
     sources = paths.ROOT / "Sources"
     build = next(folder for folder in (paths.BUILD / "static/release", paths.BUILD / "debug") if (folder / "Member.build").is_dir())
     objects = {file for module in sources.glob("*/*") for file in (build / f"{module.name}.build").glob("*.o")}
-    # Only etcd-admin gives files to another user. It does so as root, and is no service.
-    of_admin = {build / f"Offline.build/{file.name}.o" for file in sources.glob("Tools/Offline/Members/*.swift")}
-    # etcd-confd sets the owners of the files that it renders. The unit is not for it.
-    of_confd = {build / "Confd.build/DestinationFile.swift.o"}
-    # The init container of the chart gives a volume to the member's group. It exits before any member starts, and no unit runs it.
-    of_chart = {build / "Pods.build/PodPreparation.swift.o"}
-    own = imported(objects - of_admin - of_confd - of_chart) | (imported(of_admin) - {"lchown"}) | (imported(of_confd) - {"fchown"})
-    own |= imported(of_chart) - {"chown"}
+    exceptions = {
+        # Only etcd-admin gives files to another user. It does so as root, and is no service.
+        "lchown": "Tools/Restoration/Members/FileOwner.swift",
+        # etcd-confd sets the owners of the files that it renders. The unit is not for it.
+        "fchown": "Services/Confd/Files/DestinationFile.swift",
+        # The init container of the chart gives a volume to the member's group. It exits before any member starts, and no unit runs it.
+        "chown": "Member/Pods/PodPreparation.swift",
+    }
+    own = set()
+    for call, path in exceptions.items():
+        # An unoptimized module has all its code in one object, so the sources show which file makes the call.
+        module = sources.joinpath(*path.split("/")[:2])
+        assert {file for file in module.rglob("*.swift") if re.search(rf"\b{call}\b", file.read_text())} == {sources / path}
+        of_module = set((build / f"{module.name}.build").glob("*.o"))
+        own |= imported(of_module) - {call}
+        objects -= of_module
+    own |= imported(objects)
     by_number = {name for file in sources.glob("CLibraries/*/*.[ch]") for name in re.findall(r"\bSYS_(\w+)", file.read_text())}
     linked = manifest.linked_libraries()
     archives = [subprocess.check_output(["clang", f"-print-file-name=lib{name}.a"], text=True).strip() for name in linked | {"re2"}]

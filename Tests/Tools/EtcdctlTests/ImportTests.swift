@@ -5,6 +5,7 @@ import Exports
 import Testing
 
 @testable import EtcdctlCommands
+@testable import EtcdctlCore
 
 @Suite struct ImportTests {
     private func read(_ text: String) throws(ExitError) -> ExportFile {

@@ -4,6 +4,7 @@ import EtcdWire
 import Testing
 
 @testable import EtcdctlCommands
+@testable import EtcdctlCore
 
 @Suite struct MirrorTests {
     private func put(_ key: String, bytes: Int = 1) -> MirrorBatch.Change {

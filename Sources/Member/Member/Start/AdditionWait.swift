@@ -30,6 +30,7 @@ struct AdditionWait {
     private static let silenceMax: Interval = .seconds(10)
 
     /// Returns the settings with which the member starts.
+    @_optimize(none)
     func run() throws(StartError) -> EtcdConfiguration {
         guard flags.joinsWhenAdded, !flags.forceNewCluster else { return flags }
         guard flags.initialClusterState == .existing || !flags.hasLog else { return flags }
@@ -55,6 +56,7 @@ struct AdditionWait {
         return flags.initialClusterState == .new && isAddressListed && !isNameListed
     }
 
+    @_optimize(none)
     private func wait(_ client: PooledHTTPClient, _ loop: EventLoop) -> EtcdConfiguration {
         let patientUntil: Instant = Clock.now + Self.silenceMax
         var wasUnlisted: Bool = false
@@ -92,6 +94,7 @@ struct AdditionWait {
     private var otherURLs: [TransportURL] { flags.initialCluster.filter { $0.name != flags.name }.flatMap(\.peerURLs) }
 
     /// Asks all others at once, since some may be down or behind.
+    @_optimize(none)
     private func ask(_ client: PooledHTTPClient, _ loop: EventLoop) -> Finding {
         let urls: [TransportURL] = otherURLs
         var lists: [[ClusterMember]] = []
@@ -118,6 +121,7 @@ struct AdditionWait {
     }
 
     /// The members may have changed since the settings were written.
+    @_optimize(none)
     private func joining(_ members: [ClusterMember]) -> EtcdConfiguration {
         guard !flags.hasLog else { return flags }
         var joining: EtcdConfiguration = flags

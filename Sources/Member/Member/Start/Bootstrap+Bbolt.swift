@@ -20,6 +20,7 @@ extension Bootstrap {
     }
 
     /// A cluster below version 3.6 has upstream members, or is held there for a rollback. Replacing its members one by one must not raise the version.
+    @_optimize(none)
     func inheritRollback(from members: [ClusterMember], _ directory: DataDirectory) throws(FileError) {
         guard keepsFileOnly(directory) else { return }
         for url in members.filter(\.isStarted).flatMap(\.peerURLs) {
@@ -47,6 +48,7 @@ extension Bootstrap {
     }
 
     /// Runs `start` with `--keep-bbolt` decided, and without our database if the bbolt file has the data. After a refusal that database is back.
+    @_optimize(none)
     func withCurrentDatabase(_ directory: DataDirectory, _ start: (Bootstrap) throws -> Bootstrapped) throws -> Bootstrapped {
         let imports: Bool = DatabaseChoice.current(in: directory.snap, log: directory.log) == directory.goDatabase
         let (stored, outdated): (UInt64?, String) = (directory.checkpointMark, directory.database + ".outdated")
@@ -76,6 +78,7 @@ extension Bootstrap {
     }
 
     /// Keeps the log and the `.snap` files usable for the release that the cluster is at.
+    @_optimize(none)
     private func prepareForRollback(_ configuration: inout ReplicaConfiguration, _ engine: Engine) throws {
         if !configuration.site.isEmpty { logger.warn("with --site, a rollback to upstream etcd is possible only after the standbys are removed") }
         let database: Backend = try Backend(engine)
@@ -90,6 +93,7 @@ extension Bootstrap {
     }
 
     /// Once the member has recovered.
+    @_optimize(none)
     func keepOrDropBbolt(_ directory: DataDirectory, _ store: BackendWriter) throws -> KeptBbolt? {
         guard flags.keepsBbolt == true else {
             if directory.checkpointMark != nil {

@@ -13,6 +13,7 @@ import StoreV2
 /// Whether the files of a data directory belong together, and with which data its cluster began (ARCHITECTURE §6).
 extension Bootstrap {
     /// Opens the database, and holds it against the log before either is changed. The origin is nil if it has to be learnt from a leader.
+    @_optimize(none)
     func checkedDatabase(
         for found: FoundLog, hasAllChanges: Bool, _ directory: DataDirectory, _ walDirectory: String
     ) throws -> (Engine, Origin?) {
@@ -44,6 +45,7 @@ extension Bootstrap {
     // MARK: The origin
 
     /// It is found at the first start, and not by the restore. So it makes no difference whose `etcdutl` has made the directory.
+    @_optimize(none)
     private func origin(of database: borrowing Backend, _ found: FoundLog, _ directory: DataDirectory, _ walDirectory: String) throws -> Origin? {
         let stored = try storedOrigin(directory)
         guard found.isAtFounding(database.appliedIndex) else { return stored }
@@ -100,6 +102,7 @@ extension Bootstrap {
     }
 
     /// The empty row by which a restore raises the revision is no write.
+    @_optimize(none)
     private func lastWrite(in database: borrowing Backend, upTo revision: Int64) -> Int64 {
         for first in [revision, 0] {
             var last: Int64?

@@ -16,6 +16,7 @@ import Storage
 /// `--force-new-cluster`: whether it takes effect, which is decided before any file changes, and what it then writes.
 extension Bootstrap {
     /// Returns the start to make. Its flag is off if it is ignored or refused.
+    @_optimize(none)
     func questioningForce(_ memory: Sitepb.Memory, _ directory: DataDirectory, _ walDirectory: String) throws -> Bootstrap {
         // A copy at another address is forced for the first time.
         let wasForcedLast: Bool = memory.forcedAt == flags.advertisePeerURLs.map(\.text)
@@ -65,6 +66,7 @@ extension Bootstrap {
     }
 
     /// Begins a provisional history, and returns its origin. After a crash between two of the writes, it is still provisional, or has not begun.
+    @_optimize(none)
     func force(
         _ found: inout FoundLog, _ wal: inout WALWriter, _ database: borrowing Backend, after former: Origin?, _ directory: DataDirectory
     ) throws -> Origin {
@@ -96,6 +98,7 @@ extension Bootstrap {
         return origin
     }
 
+    @_optimize(none)
     private func forceLog(_ found: inout FoundLog, _ wal: inout WALWriter, removed: Set<MemberID>) throws {
         let forced = try ForcedCluster(
             found.memberID, peerURLs: flags.advertisePeerURLs.map(\.text), configuration: found.snapshot?.configuration,

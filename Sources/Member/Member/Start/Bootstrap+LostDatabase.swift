@@ -17,6 +17,7 @@ struct LostDatabase: Error {
     init(reason: String) { self.reason = reason }
 
     /// Nil if the error is about something else, or if the file may be in order: then a start must not replace it.
+    @_optimize(none)
     init?(_ error: any Error) {
         switch error {
         case let lost as LostDatabase: self = lost
@@ -32,6 +33,7 @@ struct LostDatabase: Error {
 /// A member whose database is lost gets another by itself, without a break in what it has promised to the cluster: from the log, if that
 /// begins with the cluster, and otherwise from the leader. The old file is kept while there is room (`LostDatabaseFiles`).
 extension Bootstrap {
+    @_optimize(none)
     func replace(_ lost: LostDatabase, _ directory: DataDirectory, _ walDirectory: String, now: Instant) throws -> Bootstrapped {
         let found = FoundLog(try WALReader.recover(walDirectory, snapshots: directory.snapshots, use: .inspection) { _ in })
         let fields: KeyValuePairs<String, LogValue> = ["database": .string(directory.database), "reason": .string(lost.reason)]
@@ -89,6 +91,7 @@ extension Bootstrap {
     }
 
     /// Makes a database of the intact rows if all present data is among them. The history before a lost row is compacted, so that no answer is wrong.
+    @_optimize(none)
     private func salvage(for found: FoundLog, _ directory: DataDirectory) throws -> Bool {
         let (bolt, store): (String, String) = (directory.snap + "/tmp-salvaged", directory.snap + "/tmp-salvaged-store")
         defer { try? directory.snapshots.removeLeftovers() }
@@ -138,6 +141,7 @@ extension Bootstrap {
         try LostDatabaseFiles.giveWay(to: 2 * bytes, in: directory.snap, for: "another", logger)
     }
 
+    @_optimize(none)
     private func adviceWithoutOthers(_ lost: LostDatabase, _ found: FoundLog, _ directory: DataDirectory, _ walDirectory: String) -> String {
         let others =
             flags.forceNewCluster

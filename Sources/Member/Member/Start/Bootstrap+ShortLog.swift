@@ -10,6 +10,7 @@ import Storage
 extension Bootstrap {
     /// For a copy of a running member, whose files are of different moments, and for a forced start on a log whose synced end is lost. Makes the log
     /// continue the database, if it does not.
+    @_optimize(none)
     func alignLog(_ directory: DataDirectory, _ walDirectory: String) throws {
         let isCopy: Bool = SyncedEnd.isCopy(in: walDirectory)
         guard isCopy || flags.forceNewCluster,

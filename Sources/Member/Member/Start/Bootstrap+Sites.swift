@@ -22,6 +22,7 @@ extension Bootstrap {
     }
 
     /// `etcdctl site rejoin` has saved this member's writes. It keeps its id, and begins without data like a new member.
+    @_optimize(none)
     func rejoin(_ memory: Sitepb.Memory, _ directory: DataDirectory, _ walDirectory: String, now: Instant) throws -> Bootstrapped {
         let time: String = String(LogFormat.time(memory.rejoinSeconds &* 1_000_000).prefix(19).map { $0 == ":" ? "-" : $0 })
         let kept: [String] = try directory.putAside(as: "shut-out-" + time)

@@ -44,6 +44,7 @@ struct Bootstrap<Peers: RemotePeers> {
         do throws(StartError) { return try open(now: now) } catch { throw RecoveryAdvice(flags: flags).completing(error) }
     }
 
+    @_optimize(none)
     private func open(now: Instant) throws(StartError) -> Bootstrapped {
         var directory: DataDirectory
         let besides = flags.log.outputs + [flags.auditLog ?? ""]
@@ -118,6 +119,7 @@ struct Bootstrap<Peers: RemotePeers> {
 
     // MARK: A new member
 
+    @_optimize(none)
     private func begin(_ directory: DataDirectory, _ walDirectory: String, now: Instant) throws -> Bootstrapped {
         var directory: DataDirectory = directory
         for name in ["lmdb", "db"] where try Files.kind("\(directory.snap)/\(name)") != nil {
@@ -171,6 +173,7 @@ struct Bootstrap<Peers: RemotePeers> {
 
     /// Asks all other founders before anything is written: a founder that lost its data has forgotten its votes and what it acknowledged.
     /// Returns a text about each address that belongs to another cluster.
+    @_optimize(none)
     private func refuseSecondBootstrap(of cluster: InitialCluster) throws(StartError) -> [String] {
         var others: [String] = []
         for url in cluster.otherURLs {
@@ -196,6 +199,7 @@ struct Bootstrap<Peers: RemotePeers> {
     }
 
     /// A member that nobody has announced.
+    @_optimize(none)
     private func enter(
         _ running: EtcdConfiguration.RunningCluster, _ directory: DataDirectory, _ walDirectory: String, now: Instant
     ) throws -> Bootstrapped {
@@ -211,6 +215,7 @@ struct Bootstrap<Peers: RemotePeers> {
         }
     }
 
+    @_optimize(none)
     private func join(
         as place: JoinDecision<Peers>.Place, _ directory: DataDirectory, _ walDirectory: String, now: Instant
     ) throws -> Bootstrapped {
@@ -229,6 +234,7 @@ struct Bootstrap<Peers: RemotePeers> {
 
     // MARK: An old member
 
+    @_optimize(none)
     private func restart(_ directory: DataDirectory, _ walDirectory: String, now: Instant) throws -> Bootstrapped {
         guard Files.isWritable(walDirectory) else {
             throw StartError("\(DataDirectoryError.notWritable(walDirectory))")
@@ -240,6 +246,7 @@ struct Bootstrap<Peers: RemotePeers> {
         return try withCurrentDatabase(directory) { try $0.recover(directory, walDirectory, now: now) }
     }
 
+    @_optimize(none)
     private func recover(_ directory: DataDirectory, _ walDirectory: String, now: Instant) throws -> Bootstrapped {
         do {
             guard directory.hasDatabase else { throw LostDatabase(reason: "there is none") }
@@ -260,6 +267,7 @@ struct Bootstrap<Peers: RemotePeers> {
     }
 
     /// Goes on from the log and the database.
+    @_optimize(none)
     func resume(_ directory: DataDirectory, _ walDirectory: String, now: Instant) throws -> Bootstrapped {
         let recovered = try readLog(walDirectory, directory, use: .trial)
         var found = FoundLog(recovered)
@@ -285,6 +293,7 @@ struct Bootstrap<Peers: RemotePeers> {
 
     /// Asks for the members again, because the log of a member that has only begun to join names none. Without them it would dial nobody, and
     /// never learn that it is rejected, as it is after the loss of its data. If nobody answers, the leader may still dial this member.
+    @_optimize(none)
     private func listedMembers(of clusterID: ClusterID) throws(StartError) -> [ClusterMember] {
         let urls: [String] = flags.initialCluster.filter { $0.name != flags.name }.flatMap(\.peerURLs).map(\.text)
         do throws(StartError) {
@@ -299,6 +308,7 @@ struct Bootstrap<Peers: RemotePeers> {
     // MARK: Both
 
     /// Opens the database. In a Go member's directory, imports its database first.
+    @_optimize(none)
     func openEngine(_ directory: DataDirectory) throws(BackendError) -> Engine {
         let path = directory.database
         let mapBytes = Self.mapBytes(flags)
@@ -318,6 +328,7 @@ struct Bootstrap<Peers: RemotePeers> {
     }
 
     /// A `.snap` file newer than the database came from the leader with a database of its own, whose import was interrupted.
+    @_optimize(none)
     func upToDate(_ engine: Engine, _ directory: DataDirectory, _ found: FoundLog) throws -> Engine {
         let applied = try engine.appliedIndex()
         let index = found.base.index
@@ -346,6 +357,7 @@ struct Bootstrap<Peers: RemotePeers> {
         return min(bytes, (addressSpace ?? .max) / 8)
     }
 
+    @_optimize(none)
     func assemble(
         _ directory: DataDirectory, _ walDirectory: String, _ found: FoundLog, _ wal: consuming WALWriter, _ engine: Engine,
         _ origin: Origin?, now: Instant

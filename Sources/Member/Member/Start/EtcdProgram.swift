@@ -21,6 +21,7 @@ package enum EtcdProgram {
     package typealias Proxy = (EtcdConfiguration, () throws -> [TransportURL], Dialer, Logger) -> Int32
 
     /// `arguments` without the program's name; signals must have been blocked. `commands` run in place of a member.
+    @_optimize(none)
     package static func run(_ arguments: [String], commands: [Command], proxy: Proxy) -> Never {
         OpenSSL.start()
         if let task = PodTask.ofEnvironment { exit(task.run()) }
@@ -63,6 +64,7 @@ package enum EtcdProgram {
         exit(1)
     }
 
+    @_optimize(none)
     private static func serve(_ flags: EtcdConfiguration, _ warnings: [String], _ arguments: [String], _ proxy: Proxy) -> Int32 {
         let logger: Logger
         do throws(LogOutputError) {
@@ -132,6 +134,7 @@ package enum EtcdProgram {
     }
 
     /// `peerURLs`: nil if the members have yet to be found.
+    @_optimize(none)
     private static func serve(as proxy: Proxy, _ flags: EtcdConfiguration, _ peerURLs: [TransportURL]?, _ logger: Logger) -> Int32 {
         do {
             // The proxy loads or generates its own certificate for clients.

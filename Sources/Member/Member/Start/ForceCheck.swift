@@ -20,6 +20,7 @@ struct ForceCheck {
     private let flags: EtcdConfiguration
     private let memory: Sitepb.Memory
 
+    @_optimize(none)
     init(_ found: FoundLog, _ memory: Sitepb.Memory, origin: Origin?, _ flags: EtcdConfiguration, _ directory: DataDirectory) {
         let membership: Membership = found.membership
         var identity = PeerIdentity(
@@ -53,6 +54,7 @@ struct ForceCheck {
     var isAtOtherAddress: Bool { !isAtStoredAddress && !flags.advertisePeerURLs.allSatisfy(\.isLocal) }
 
     /// Returns why the flag must be ignored, or nil if it takes effect.
+    @_optimize(none)
     func obstacle(_ probe: StartProbe, isFlagLeftOver: Bool, patience: Interval) throws -> Verdict.ForceObstacle? {
         var standing = Standing(history)
         standing.isFlagLeftOver = isFlagLeftOver

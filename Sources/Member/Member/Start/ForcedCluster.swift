@@ -19,6 +19,7 @@ struct ForcedCluster: Equatable {
     let state: HardState
 
     /// `removed`: as the database has them.
+    @_optimize(none)
     init(
         _ former: MemberID, peerURLs: [String], configuration: ConfState?, base: LogIndex, entries: [Entry], state: HardState,
         removed: Set<MemberID> = [], spareID: MemberID = .zero

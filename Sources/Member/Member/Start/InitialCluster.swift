@@ -16,6 +16,7 @@ struct InitialCluster: Equatable {
     let me: ClusterMember
     let id: ClusterID
 
+    @_optimize(none)
     init(_ flags: EtcdConfiguration) throws(StartError) {
         var members: [ClusterMember] = []
         for founder in flags.initialCluster {

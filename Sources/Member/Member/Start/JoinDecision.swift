@@ -24,6 +24,7 @@ struct JoinDecision<Peers: RemotePeers> {
         var members: [ClusterMember]
     }
 
+    @_optimize(none)
     func place(in local: InitialCluster) throws(StartError) -> Place {
         let cluster: RemoteCluster
         do throws(StartError) {
@@ -56,6 +57,7 @@ struct JoinDecision<Peers: RemotePeers> {
     /// Pairs the listed members with the running cluster's by their addresses. Returns this member.
     ///
     /// Equal texts are paired first. What a name resolves to may be outdated, and is then often the address of another member.
+    @_optimize(none)
     private func match(_ local: InitialCluster, with cluster: RemoteCluster) throws(StartError) -> ClusterMember {
         let listed = cluster.members.map { "\($0.id.hex) \($0.peerURLs.joined(separator: ","))" }.joined(separator: "; ")
         let correction: String = correction(for: cluster)
@@ -104,6 +106,7 @@ struct JoinDecision<Peers: RemotePeers> {
     }
 
     /// The flags with which this member can join, if the cluster has added it. Otherwise empty.
+    @_optimize(none)
     private func correction(for cluster: RemoteCluster) -> String {
         let own: [String] = flags.advertisePeerURLs.map(\.text).ordered()
         guard let me = cluster.members.first(where: { !$0.isStarted && urls($0.peerURLs).map(\.text).ordered() == own }) else { return "" }
@@ -122,6 +125,7 @@ struct JoinDecision<Peers: RemotePeers> {
     private func urls(_ texts: [String]) -> [TransportURL] { texts.compactMap { try? TransportURL($0) } }
 
     /// At least one good answer is needed, and none may be out of range.
+    @_optimize(none)
     private func checkVersions(_ cluster: RemoteCluster, _ me: MemberID?) throws(StartError) {
         let range = allowedVersions(isDowngrading: isDowngradeEnabled(cluster, me))
         var good = 0
@@ -156,6 +160,7 @@ struct JoinDecision<Peers: RemotePeers> {
         return isDowngrading ? above...above : ClusterVersions.minimum...ClusterVersions.newestJoined(by: own)
     }
 
+    @_optimize(none)
     private func versions(of member: ClusterMember, failures: inout [String]) -> RemoteVersion? {
         for url in member.peerURLs {
             let reason: String
@@ -174,6 +179,7 @@ struct JoinDecision<Peers: RemotePeers> {
     }
 
     /// The first answer counts. Releases before 3.5 have none.
+    @_optimize(none)
     private func isDowngradeEnabled(_ cluster: RemoteCluster, _ me: MemberID?) -> Bool {
         for member in cluster.members where member.id != me {
             for url in member.peerURLs {

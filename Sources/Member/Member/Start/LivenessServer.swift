@@ -21,6 +21,7 @@ final class LivenessServer: Sendable {
     private init(_ listeners: [Listener]) { self.listeners = listeners }
 
     /// Returns nil at the first start in a container, and if the probes use TLS.
+    @_optimize(none)
     static func startAfterRestart(_ flags: EtcdConfiguration, logger: Logger) throws(StartError) -> LivenessServer? {
         let isRestart: Bool = unsafe getenv(restartVariable) != nil
         unsafe setenv(restartVariable, "true", 0)
@@ -41,6 +42,7 @@ final class LivenessServer: Sendable {
         thread.withLock { $0.take() }?.join()
     }
 
+    @_optimize(none)
     private func serve() throws {
         let loop = try EventLoop()
         let pages = PageService([

@@ -17,6 +17,7 @@ struct MemberSecurity {
     private let madeForClients: TLSSettings.Identity?
     private let madeForPeers: TLSSettings.Identity?
 
+    @_optimize(none)
     init(_ flags: EtcdConfiguration, logger: Logger) throws(StartError) {
         let clientURLs = flags.listenClientURLs + flags.listenClientHTTPURLs + flags.listenMetricsURLs
         do throws(TLSError) {
@@ -41,6 +42,7 @@ struct MemberSecurity {
     ///
     /// Returns the flags that stay as they were. Settings without a certificate are not for listeners with TLS: what they leave out, such as
     /// the check of clients' certificates, must not end on open addresses.
+    @_optimize(none)
     func use(_ flags: EtcdConfiguration) -> Set<String> {
         var kept: Set<String> = []
         if let clients, let identity = Self.identity(flags.clientSecurity, made: madeForClients) {
@@ -78,6 +80,7 @@ struct MemberSecurity {
     }
 
     /// The certificate of the listeners on `urls`; nil: none of them needs one.
+    @_optimize(none)
     private static func identity(
         _ security: TransportSecurity, _ urls: [TransportURL], _ kind: String, _ flags: EtcdConfiguration, _ logger: Logger
     ) throws(TLSError) -> TLSSettings.Identity? {
@@ -93,6 +96,7 @@ struct MemberSecurity {
     }
 
     /// Shows when each certificate expires, and whether files were changed to something that cannot be used.
+    @_optimize(none)
     func register(in registry: MetricsRegistry) {
         let all: [(String, TLSCredentials?)] = [("client", clients), ("peer", peers), ("peer-client", dialing)]
         for (name, credentials) in all {

@@ -11,6 +11,7 @@ enum OwnListing {
     private static let outdated = "the process list does not show the TLS settings in use, so a security scanner may report wrong results"
 
     /// To be called before a second thread is started. Returns a warning if the system does not allow it.
+    @_optimize(none)
     static func begin(_ settings: FlagSettings) -> String? {
         let (words, environment) = (Swift.CommandLine.arguments, ProcessEnvironment.all)
         let listed = ListedSettings(words: words, environment: environment, settings: settings)

@@ -30,6 +30,7 @@ package final class PodLink: Sendable {
     private let state: Mutex<State> = Mutex(State())
 
     /// Nil if the member runs by its flags alone.
+    @_optimize(none)
     init?(_ flags: EtcdConfiguration, logger: Logger) throws(StartError) {
         guard case .cluster(let cluster) = flags.discovery, let name = cluster.statefulSet else { return nil }
         var settings = try PodSettings(statefulSet: name, name: flags.name, peerURLs: flags.advertisePeerURLs, dataDirectory: flags.dataDirectory)
@@ -47,6 +48,7 @@ package final class PodLink: Sendable {
     }
 
     /// Starts the agent, and returns the settings with which it lets the member start.
+    @_optimize(none)
     func awaitAdmission() throws(StartError) -> EtcdConfiguration {
         do {
             let loop = try EventLoop()
@@ -75,6 +77,7 @@ package final class PodLink: Sendable {
     func attach(_ control: Mailbox<Member.Control>) { state.withLock { $0.control = control } }
     func note(obstacle: String) { state.withLock { $0.progress.obstacle = obstacle } }
 
+    @_optimize(none)
     func publish(_ replica: ReplicaStatus, cluster: ClusterID, id: MemberID, isLinked: (MemberID) -> Bool) {
         var status = PodMemberStatus(cluster: cluster, id: id)
         status.role = Self.role(replica)
@@ -115,6 +118,7 @@ extension PodLink: PodMember {
     package var progress: PodMemberProgress { state.withLock { $0.progress } }
     package var foundingText: String { cluster.foundingText }
 
+    @_optimize(none)
     package func inspectData() -> VolumeData? {
         let snap: String = flags.dataDirectory + "/member/snap"
         let log: String = flags.dataDirectory + "/member/wal"
@@ -138,6 +142,7 @@ extension PodLink: PodMember {
         Identity.cluster(founders: [Identity.member(peerURLs: flags.advertisePeerURLs.map(\.text), token: token)])
     }
 
+    @_optimize(none)
     package func start(_ start: PodStart, peers: [TransportURL]) {
         var admitted: EtcdConfiguration = flags
         admitted.forceNewCluster = start == .forced

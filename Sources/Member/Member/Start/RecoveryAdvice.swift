@@ -23,6 +23,7 @@ struct RecoveryAdvice {
     }
 
     /// Adds the way for the last copy of the data to a refusal that advises a replacement.
+    @_optimize(none)
     func completing(_ error: StartError) -> StartError {
         guard Array(error.description.utf8).contains(Array(Advice.replaceMember.utf8)),
             ["lmdb", "db"].contains(where: { Files.stamp("\(flags.dataDirectory)/member/snap/\($0)") != nil })

@@ -13,6 +13,7 @@ struct RemoteCluster: Equatable {
     subscript(id: MemberID) -> ClusterMember? { members.first { $0.id == id } }
 
     /// Asks the addresses in turn until one gives a list. One that has not `count` members may be of a member that is behind, and is the last resort.
+    @_optimize(none)
     static func fetch(
         from urls: [String], expecting count: Int? = nil, through peers: some RemotePeers, timeout: Interval, logger: Logger?
     ) throws(StartError) -> RemoteCluster {
@@ -45,6 +46,7 @@ struct RemoteCluster: Equatable {
             + "--initial-advertise-peer-urls, and what the address resolves to"
     }
 
+    @_optimize(none)
     static func ask(_ url: String, _ peers: some RemotePeers, _ timeout: Interval) -> Result<RemoteCluster, RemoteFailure> {
         switch peers.get("/members", at: url, timeout: timeout) {
         case .failure(let failure): return .failure(failure)

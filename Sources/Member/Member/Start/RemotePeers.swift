@@ -28,6 +28,7 @@ struct RemoteFailure: Error, Equatable, CustomStringConvertible {
 struct HTTPRemotePeers: RemotePeers {
     let dialer: Dialer
 
+    @_optimize(none)
     func get(_ path: String, at url: String, timeout: Interval) -> Result<RemoteAnswer, RemoteFailure> {
         let address: TransportURL
         do throws(TransportURLError) { address = try TransportURL(url) } catch {

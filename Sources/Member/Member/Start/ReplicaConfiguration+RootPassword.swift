@@ -17,6 +17,7 @@ extension ReplicaConfiguration {
 
 extension RootPassword {
     /// What the log gets in the password's place.
+    @_optimize(none)
     fileprivate func hash(cost: Int, lengthMin: Int, logger: Logger) throws(StartError) -> [UInt8] {
         guard bytes.count >= lengthMin else {
             throw StartError("the password in \(origin) is too short: --min-password-length demands at least \(lengthMin) bytes")

@@ -17,6 +17,7 @@ enum RestoreWatch {
     static func takeRestart() -> Bool { wantsRestart.exchange(false, ordering: .acquiringAndReleasing) }
 
     /// Returns when the member may open `dataDirectory`.
+    @_optimize(none)
     static func begin(_ dataDirectory: String, _ logger: Logger) throws(StartError) {
         let marks = RestoreMarks(dataDirectory)
         do { try waitForEnd(marks, logger) } catch { throw StartError("\(error)") }
@@ -39,6 +40,7 @@ enum RestoreWatch {
         while marks.isStopRequested { loop.pause(.milliseconds(100)) }
     }
 
+    @_optimize(none)
     private static func watch(_ marks: RestoreMarks, _ logger: Logger) {
         let waker = Waker()
         while !marks.isStopRequested { waker.park(until: Clock.now.nextWholeSecond) }

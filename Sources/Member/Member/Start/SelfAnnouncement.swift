@@ -46,6 +46,7 @@ struct SelfAnnouncement<Peers: RemotePeers> {
     }
 
     /// Returns when this member may start, however long that takes.
+    @_optimize(none)
     mutating func run(in pod: PodLink? = nil) throws -> Outcome {
         let loop = try EventLoop()
         let signals = try FounderSearch.endOnSignal(loop, logger)
@@ -69,6 +70,7 @@ struct SelfAnnouncement<Peers: RemotePeers> {
     private static var reportInterval: Interval { .seconds(10) }
 
     /// `earlier`: what the founding file has said since before this member started.
+    @_optimize(none)
     mutating func attempt(ignoring earlier: String) throws(Obstacle) -> Outcome {
         try refuseTwin()
         var failures: [String] = []
@@ -85,6 +87,7 @@ struct SelfAnnouncement<Peers: RemotePeers> {
     // MARK: Is there a cluster?
 
     /// What the members say. All are asked: two answers from different clusters mean that somebody has to decide.
+    @_optimize(none)
     private func findCluster(_ failures: inout [String]) throws(Obstacle) -> RemoteCluster? {
         var found: (url: String, cluster: RemoteCluster)?
         var isRefused: Bool = false
@@ -114,6 +117,7 @@ struct SelfAnnouncement<Peers: RemotePeers> {
     private var otherURLs: [String] { cluster.peerURLs.map(\.text).filter { !ownURLs.contains($0) } }
     private var ownURLs: [String] { flags.advertisePeerURLs.map(\.text) }
 
+    @_optimize(none)
     private func founding(ignoring earlier: String, _ failures: [String]) throws(Obstacle) -> EtcdConfiguration {
         let advice = "no member answers\(RemoteCluster.explanation(failures)). If there has never been a cluster, "
         guard let file = cluster.foundingFile else { throw Obstacle(advice + "found one with a member that is started without --join") }
@@ -147,6 +151,7 @@ struct SelfAnnouncement<Peers: RemotePeers> {
 
     // MARK: Changes of the members
 
+    @_optimize(none)
     private func enter(_ id: ClusterID, _ calls: any MembershipCalls) throws -> JoinDecision<Peers>.Place {
         var running = RemoteCluster(try calls.list())
         guard running.id == id else {

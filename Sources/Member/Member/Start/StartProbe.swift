@@ -17,6 +17,7 @@ struct StartProbe {
     let logger: Logger
 
     /// Answers dials, and dials the members of `list`, until `isOver`. That gets what was met since its last call.
+    @_optimize(none)
     func run(
         as identity: PeerIdentity, _ list: PeerList, among members: [ClusterMember], in directory: DataDirectory,
         until isOver: ([Encounter], Instant) -> Bool

@@ -51,21 +51,6 @@ enum HistoryCheck {
         new.appliedIndex > 0 && new.revision > revision && saturatingDifference(new.appliedIndex, new.revision - 1) < idleEntries
     }
 
-    /// Of one revision, and never 0. It is even and of the puts alone, since a compaction to that revision may have removed its deletions; without
-    /// puts it is odd and of the deleted keys. The number is stored in the clear, and so must not help to guess a value that is encrypted.
-    static func fingerprint(of events: ArraySlice<Mvccpb.Event>, withValues: Bool) -> UInt32 {
-        var rows = ByteBuffer()
-        for event in events where event.type != .delete {
-            guard var row = event.kv else { continue }
-            rows.append(varint: UInt64(row.value.count))
-            if !withValues { row.value = [] }
-            row.encode(into: &rows)
-        }
-        guard rows.isEmpty else { return max(2, CRC32C.checksum(rows.span) & ~1) }
-        for event in events { Mvccpb.KeyValue.with { $0.key = event.kv?.key ?? [] }.encode(into: &rows) }
-        return CRC32C.checksum(rows.span) | 1
-    }
-
     /// Whether a watch has to report the revision with that fingerprint again.
     static func hasPuts(_ fingerprint: UInt32) -> Bool { fingerprint != 0 && fingerprint % 2 == 0 }
 }

@@ -237,9 +237,8 @@ final class RecorderSession: WatchReceiver {
                 }
             }
             let page: Etcdserverpb.RangeResponse = try result(answer)
-            for row in page.kvs { digest.apply(row, isDeletion: false) }
+            let bytes: Int = 1 + digest.add(page: page.kvs)
             guard page.more, let last = page.kvs.last else { break }
-            let bytes = page.kvs.reduce(1) { $0 + $1.key.count + $1.value.count }
             (request.key, request.limit) = (
                 last.key + [0], max(1, min(request.limit * 4, Self.pageKeysMax, request.limit * Self.pageBytesGoal / Int64(bytes)))
             )
@@ -317,13 +316,7 @@ final class RecorderSession: WatchReceiver {
             return
         }
         (isComparing, lastEvent) = (false, Clock.now)
-        for event in response.events {
-            guard let row = event.kv, row.lease != 0, recording.openLeases.count < Self.openLeasesMax, recentLeases.insert(row.lease).inserted,
-                recording.openLeases[row.lease] == nil
-            else { continue }
-            recording.openLeases[row.lease] = row.modRevision
-            unaskedLeases.append(row.lease)
-        }
+        unaskedLeases += ChangeRecords.newLeases(in: response.events, seen: &recentLeases, open: &recording.openLeases, openMax: Self.openLeasesMax)
         confirm(recording)
         if queue.with({ $0.bytes }) > ChangeQueue.bytesMax { end = .full }
     }

@@ -64,23 +64,20 @@ final class Recording {
         let seen = now
         var rest = events[...]
         while let revision = rest.first?.kv?.modRevision {
-            let changes = rest.prefix { $0.kv?.modRevision == revision }
-            rest = rest.dropFirst(changes.count)
+            let changes: ArraySlice<Mvccpb.Event>
             if revision == file.last {
-                let found = [true, false].map { HistoryCheck.fingerprint(of: changes, withValues: $0) }
+                changes = ChangeRecords.takeRevision(from: &rest)
+                let found = [true, false].map { ChangeRecords.fingerprint(of: changes, withValues: $0) }
                 guard file.fingerprint == 0 || found.contains(file.fingerprint) else { return "revision \(revision) is another now: it was restored" }
             } else {
                 guard revision - 1 == file.last else { return "the cluster has gone from revision \(file.last) to \(revision)" }
-                append(.revision, [revision, confirmed, seen])
-                for change in changes {
-                    guard let row = change.kv else { continue }
-                    ChangeRecords.append(row, isDeletion: change.type == .delete, to: &records)
-                    digest?.apply(row, isDeletion: change.type == .delete)
-                }
-                (file.last, file.until) = (revision, seen)
+                if firstSeen == nil { firstSeen = Clock.now }
+                (file.last, changes) = ChangeRecords.moveRevisions(
+                    from: revision, of: &rest, times: (confirmed, seen), to: &records, bytesGoal: ChangeWriter.fileBytesGoal, digest: &digest)
+                file.until = seen
             }
             if rest.isEmpty || records.count >= ChangeWriter.fileBytesGoal {
-                file.fingerprint = HistoryCheck.fingerprint(of: changes, withValues: !hidesValues)
+                file.fingerprint = ChangeRecords.fingerprint(of: changes, withValues: !hidesValues)
                 handOverIfDue()
             } else {
                 file.fingerprint = 0

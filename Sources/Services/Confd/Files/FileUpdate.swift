@@ -1,3 +1,4 @@
+import ConfdData
 import ConfdTemplates
 import EtcdBase
 import EtcdPlatform
@@ -19,7 +20,7 @@ struct FileUpdate: Sendable {
     let logger: Logger
 
     private func render(_ reading: KeysReading) throws(ConfdError) -> [UInt8] {
-        let keys = TemplateKeys(reading.entries.map { (key: resource.prefix.removed(from: $0.key), value: $0.value) })
+        let keys = reading.templateKeys(prefix: resource.prefix)
         do throws(TemplateFailure) {
             return try renderer.render(file: resource.template, keys: keys, isForMetad: resource.backend.kind == .metad)
         } catch { throw ConfdError(error.description, isFault: error.isInFile) }
@@ -59,16 +60,18 @@ struct FileUpdate: Sendable {
         // A mode can keep the owner from reading the file, which confd then replaces each time.
         let isUnreadable = settings.followsOriginal && (try? FileDescriptor(destination.path).descriptor) == nil
         let old = destination.attributes == nil || isUnreadable ? nil : try Files.read(destination.path).array
-        if old == contents, destination.attributes == wanted { return .unchanged(destination) }
+        let hasSameContents: Bool = old?.compare(contents.rawSpan) == 0
+        if hasSameContents, destination.attributes == wanted { return .unchanged(destination) }
         guard !settings.isNoop else {
-            UnifiedDiff(style: settings.diffStyle).print(resource.destination, from: (old, destination.attributes), to: (contents, wanted))
+            let diff = UnifiedDiff(style: settings.diffStyle)
+            diff.print(resource.destination, from: (old, destination.attributes?.description), to: (contents, wanted.description))
             return .wouldChange
         }
         let stage = try StageFile(contents, wanted, for: destination)
         if stage.attributes != wanted {
             logger.warn("this process may not give the file to its owner", ["dest": .string(resource.destination), "wanted": "\(wanted)"])
         }
-        guard old == contents, stage.attributes == destination.attributes else { return .staged(stage, destination) }
+        guard hasSameContents, stage.attributes == destination.attributes else { return .staged(stage, destination) }
         stage.discard()
         return .unchanged(destination)
     }

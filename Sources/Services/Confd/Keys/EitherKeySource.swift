@@ -1,3 +1,4 @@
+import ConfdData
 import EtcdPlatform
 
 /// The backend `etcd`, which is the v2 API in confd 0.16 and the v3 API in later versions. The two have separate keys. Loop's thread.

@@ -1,3 +1,4 @@
+import ConfdData
 import Glibc
 import EtcdBase
 import EtcdPlatform
@@ -43,7 +44,7 @@ final class FileKeySource: KeySource {
         }
         let values: [[UInt8]: [UInt8]]
         do throws(ConfdError) { values = try allValues() } catch { return done(.failure(error)) }
-        done(.success(KeysReading(values.filter { key, _ in paths.contains { key.starts(with: $0.bytes) } }, revision: revision)))
+        done(.success(KeysReading(values, beginningWith: paths, revision: revision)))
     }
 
     /// On another thread, because its writer may never come.

@@ -1,4 +1,5 @@
 import CommandLine
+import ConfdData
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
@@ -88,7 +89,7 @@ final class HTTPKeySource: KeySource {
         collect(paths[...], into: []) { [self] outcome in
             guard case .success(let parts) = outcome else { return done(outcome.map { _ in KeysReading() }) }
             let whole = KeysReading(entries: parts.flatMap(\.entries), revision: parts.last?.revision ?? 0, absent: parts.flatMap(\.absent))
-            if parts.allSatisfy({ $0.revision == whole.revision }) || whole.entries == previous?.entries { return done(.success(whole)) }
+            if parts.allSatisfy({ $0.revision == whole.revision }) || whole.hasEntries(previous?.entries) { return done(.success(whole)) }
             guard attempt >= Self.attemptsMax else { return read(paths, attempt: attempt + 1, previous: whole, done) }
             readAtOnce(paths, absent: whole.absent, done)
         }
@@ -101,7 +102,7 @@ final class HTTPKeySource: KeySource {
             done(
                 outcome.map { all in
                     KeysReading(
-                        entries: all.entries.filter { entry in paths.contains { $0.contains(entry.key) } }, revision: all.revision, absent: absent)
+                        entries: all.entries(within: paths), revision: all.revision, absent: absent)
                 })
         }
     }

@@ -1,3 +1,4 @@
+import ConfdData
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
@@ -81,7 +82,7 @@ final class V3KeySource: KeySource {
                 let isStillTrusted: Bool = known.allSatisfy { path, copy in
                     values[path]?.isTrusted == true && values[path]?.loadedAt == copy.loadedAt && mirrors[path]?.isUninterrupted == true
                 }
-                guard isStillTrusted, let more = Self.adding(response, for: batch, known: known, to: reading) else {
+                guard isStillTrusted, let more = KeysReading.adding(response, for: batch, known: known, to: reading) else {
                     for path in known.keys { values[path]?.isTrusted = false }
                     return collect(paths, into: reading, deadline: deadline, silenceMax: silenceMax, done)
                 }
@@ -92,30 +93,6 @@ final class V3KeySource: KeySource {
                 collect(paths, into: reading, deadline: deadline, silenceMax: silenceMax, done)
             }
         }
-    }
-
-    /// Nil if `known` lacks a value that the response omits.
-    private static func adding(
-        _ response: Etcdserverpb.TxnResponse, for paths: ArraySlice<KeysPath>, known: [KeysPath: MirroredValues], to reading: KeysReading
-    ) -> KeysReading? {
-        var reading = reading
-        if reading.revision == 0 { reading.revision = response.header?.revision ?? 0 }
-        var results: ArraySlice<Etcdserverpb.ResponseOp> = response.responses[...]
-        func nextRows() -> [Mvccpb.KeyValue] {
-            guard case .responseRange(let range)? = results.popFirst()?.response else { return [] }
-            return range.kvs
-        }
-        for path in paths {
-            var rows: [Mvccpb.KeyValue] = nextRows()
-            if let copy = known[path] {
-                guard let whole = copy.complete(rows, newer: nextRows()) else { return nil }
-                rows = whole
-            }
-            for pair in rows where path.contains(pair.key) {
-                reading.entries.append(KeysReading.Entry(key: pair.key, value: pair.value, revision: pair.modRevision))
-            }
-        }
-        return reading
     }
 
     private func failure(_ reason: String, isFault: Bool = false) -> ConfdError {
@@ -129,7 +106,7 @@ final class V3KeySource: KeySource {
         // Each mirror asks the cluster whether it is up to date: together at most 20 times a second.
         let pause = max(.seconds(1), Interval.milliseconds(50).scaled(by: Int64(paths.count)))
         for path in paths where mirrors[path] == nil {
-            let notice = { (events: [Mvccpb.Event]) in if events.contains(where: { path.contains($0.kv?.key ?? []) }) { listener.changed(path) } }
+            let notice = { (events: [Mvccpb.Event]) in if path.isChanged(by: events) { listener.changed(path) } }
             mirrors[path] = RangeMirror(channel, path.range, confirmEvery: pause) { [unowned self] update in
                 switch update {
                 case .loaded(let rows, let revision):

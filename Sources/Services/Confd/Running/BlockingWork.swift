@@ -1,3 +1,4 @@
+import ConfdData
 import EtcdBase
 import EtcdPlatform
 import Synchronization

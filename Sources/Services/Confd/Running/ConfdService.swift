@@ -1,3 +1,4 @@
+import ConfdData
 import Glibc
 import CEtcdSystem
 import CommandLine

@@ -1,3 +1,4 @@
+import ConfdData
 import EtcdBase
 
 /// A resource in use, and when it has to run next. Loop's thread.

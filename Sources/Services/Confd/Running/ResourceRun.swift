@@ -1,3 +1,4 @@
+import ConfdData
 import ConfdTemplates
 import EtcdBase
 import EtcdPlatform
@@ -52,7 +53,7 @@ final class ResourceRun {
     func start(_ backend: KeyBackend, unless rendered: [KeysReading.Entry]?, isFirst: Bool) {
         backend.read(resource.keys) { [self] outcome in
             proceed(outcome) { found in
-                guard found.entries != rendered || !found.absent.isEmpty else { return done(.success(Outcome(entries: found.entries))) }
+                guard !found.hasEntries(rendered) || !found.absent.isEmpty else { return done(.success(Outcome(entries: found.entries))) }
                 guard resource.backend.kind == .metad, found.entries.isEmpty, !resource.keys.isEmpty else { return render(found) }
                 backend.read([resource.prefix]) { [self] outcome in proceed(outcome) { render(fromPrefix: $0, isFirst: isFirst) } }
             }
@@ -67,7 +68,7 @@ final class ResourceRun {
             guard context.settings.followsOriginal, isFirst || context.settings.mode != .watch else { return done(.failure(ConfdError(complaint))) }
             context.logger.warn(complaint, ["dest": .string(resource.destination)])
         }
-        render(KeysReading(entries: all.entries.filter { entry in resource.keys.contains { $0.contains(entry.key) } }, revision: all.revision))
+        render(KeysReading(entries: all.entries(within: resource.keys), revision: all.revision))
     }
 
     private func render(_ found: KeysReading) {

@@ -1,3 +1,4 @@
+import ConfdData
 import Glibc
 import CommandLine
 import EtcdBase

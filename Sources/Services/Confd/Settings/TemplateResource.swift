@@ -1,4 +1,5 @@
 import CommandLine
+import ConfdData
 import EtcdBase
 import TOML
 

@@ -11,6 +11,7 @@ struct ClusterFile: Sendable {
     var path: String { directory + "/cluster" }
 
     /// Returns nil if no URLs are saved. Also creates the directory, which marks the data directory as a proxy's.
+    @_optimize(none)
     func load() throws(StartError) -> [TransportURL]? {
         // A proxy can serve from a read-only file system, and `save` reports that failure.
         try? Files.makeDirectories(directory)
@@ -29,6 +30,7 @@ struct ClusterFile: Sendable {
     }
 
     /// Writes only if the contents change, because the caller's loop waits for the sync.
+    @_optimize(none)
     func save(_ urls: [TransportURL]) throws(FileError) {
         var text = ByteBuffer()
         text.append(#"{"PeerURLs":["#)
@@ -43,6 +45,7 @@ struct ClusterFile: Sendable {
         try Files.replace(path, with: contents)
     }
 
+    @_optimize(none)
     private static func peerURLs(in text: Bytes) throws(JSONError) -> [String] {
         var reader = try JSONReader(text.span)
         var urls: [String] = []

@@ -3,9 +3,11 @@ import EtcdBase
 import EtcdClientCore
 import EtcdPlatform
 import EtcdWire
+import EtcdctlCore
 import EtcdutlCommands
 import MemberFlags
 import Offline
+import Restoration
 
 /// What the commands of `etcd-admin` have in common: the members that the flags describe, and patience with a cluster that is not ready.
 struct AdminContext {

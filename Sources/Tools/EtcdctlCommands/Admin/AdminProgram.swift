@@ -1,5 +1,6 @@
 import CommandLine
 import EtcdPlatform
+import EtcdctlCore
 import Glibc
 
 /// `etcd-admin`: procedures of several steps, each as one command that waits, tries again and can be repeated. It is the service of that name in the

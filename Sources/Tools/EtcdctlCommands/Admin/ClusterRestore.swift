@@ -1,8 +1,10 @@
 import CommandLine
 import EtcdPlatform
+import EtcdctlCore
 import EtcdutlCommands
 import MemberFlags
 import Offline
+import Restoration
 
 /// `etcd-admin restore`: all members go back to a snapshot. It needs no member to run.
 enum ClusterRestore {

@@ -1,7 +1,9 @@
 import CommandLine
+import EtcdctlCore
 import EtcdutlCommands
 import MemberFlags
 import Offline
+import Restoration
 
 /// `etcd-admin kept`, `put-back` and `discard`: the data that restores have replaced.
 enum KeptCommands {

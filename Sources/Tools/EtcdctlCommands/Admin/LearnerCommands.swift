@@ -3,8 +3,10 @@ import EtcdBase
 import EtcdClientCore
 import EtcdPlatform
 import EtcdWire
+import EtcdctlCore
 import MemberFlags
 import Offline
+import Restoration
 
 /// `etcd-admin add-learner` and `promote`.
 enum LearnerCommands {

@@ -3,8 +3,10 @@ import EtcdBase
 import EtcdHTTP
 import EtcdPlatform
 import EtcdWire
+import EtcdctlCore
 import MemberFlags
 import Offline
+import Restoration
 
 /// The one member on this machine, as its own ETCD_ variables describe it. The other members are on other machines.
 ///

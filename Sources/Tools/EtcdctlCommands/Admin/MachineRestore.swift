@@ -2,8 +2,10 @@ import CommandLine
 import EtcdBase
 import EtcdPlatform
 import EtcdWire
+import EtcdctlCore
 import MemberFlags
 import Offline
+import Restoration
 
 /// Restores a cluster that has one member on each machine, and undoes that.
 ///

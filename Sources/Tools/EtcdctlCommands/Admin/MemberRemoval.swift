@@ -2,6 +2,7 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdWire
+import EtcdctlCore
 
 /// `etcd-admin remove`: removes a member by its name, unless that would cost the cluster its majority.
 enum MemberRemoval {

@@ -3,9 +3,11 @@ import EtcdBase
 import EtcdClientCore
 import EtcdPlatform
 import EtcdWire
+import EtcdctlCore
 import EtcdutlCommands
 import MemberFlags
 import Offline
+import Restoration
 
 /// `etcd-admin restore-member`: one member gets a new data directory, while the others go on.
 ///

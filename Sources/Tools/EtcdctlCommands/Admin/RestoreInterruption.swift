@@ -2,6 +2,7 @@ import CommandLine
 import EtcdPlatform
 import Glibc
 import Offline
+import Restoration
 import Synchronization
 
 /// Decides what Ctrl-C and `docker stop` do to a restore: it is undone until it changes the cluster, and finished from then on. It says which.

@@ -1,6 +1,7 @@
 import CommandLine
 import EtcdPlatform
 import Offline
+import Restoration
 
 /// The snapshot or data directory that `etcd-admin restore` is given, with the flags that say how to read it.
 struct RestoreSource {

@@ -1,7 +1,9 @@
 import CommandLine
 import EtcdBase
 import EtcdPlatform
+import EtcdctlCore
 import Offline
+import Restoration
 
 /// `etcd-admin save`: saves a snapshot in the folder that Compose has mounted, for the user who owns that folder.
 enum SaveCommand {

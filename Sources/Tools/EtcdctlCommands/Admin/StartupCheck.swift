@@ -3,6 +3,7 @@ import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
 import EtcdPlatform
+import EtcdctlCore
 import MemberFlags
 import Service
 

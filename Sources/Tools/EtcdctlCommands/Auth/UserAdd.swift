@@ -2,6 +2,7 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdWire
+import EtcdctlCore
 
 /// The two commands that set a password.
 enum UserAdd {

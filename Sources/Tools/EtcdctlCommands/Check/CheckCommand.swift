@@ -1,4 +1,5 @@
 import CommandLine
+import EtcdctlCore
 
 enum CheckCommand {
     static var command: Command {

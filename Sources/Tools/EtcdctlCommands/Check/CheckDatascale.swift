@@ -3,6 +3,7 @@ import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
 import EtcdPlatform
+import EtcdctlCore
 
 enum CheckDatascale {
     private struct Load {

@@ -4,6 +4,7 @@ import EtcdClientCore
 import EtcdHTTP
 import EtcdPlatform
 import EtcdWire
+import EtcdctlCore
 
 /// Writes keys from many clients at once, and records how long each write took.
 final class CheckLoad {

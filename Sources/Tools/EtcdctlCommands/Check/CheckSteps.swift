@@ -2,6 +2,7 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdPlatform
+import EtcdctlCore
 
 /// The common parts of the `check` commands: flags, sizes of the load, and the steps before and after it.
 enum CheckSteps {

@@ -6,6 +6,7 @@ import EtcdClientCore
 import EtcdHTTP
 import EtcdPlatform
 import EtcdWire
+import EtcdctlCore
 
 /// `etcdctl cluster keep`: finds the members of one side, shows the plan, and asks each of them to keep its data.
 struct ClusterKeep {

@@ -2,6 +2,7 @@ import CommandLine
 import Doctor
 import EtcdBase
 import EtcdWire
+import EtcdctlCore
 
 /// Exit status 1 (`etcdctl cluster status`): The cluster has no quorum.
 enum ClusterStatus {

@@ -5,6 +5,7 @@ import EtcdClientCore
 import EtcdHTTP
 import EtcdPlatform
 import EtcdWire
+import EtcdctlCore
 
 /// Asks the given endpoints and all members' client URLs at once, with calls that every etcd has. Decides whom to ask and how long to wait,
 /// and leaves the judgement to `ClusterHealth`. The client's thread.

@@ -1,6 +1,7 @@
 import CommandLine
 import EtcdClientCore
 import EtcdWire
+import EtcdctlCore
 
 extension CommandContext {
     /// The given endpoints, or with `--cluster` the client URLs of all members.

@@ -4,6 +4,7 @@ import EtcdBase
 import EtcdClientCore
 import EtcdPlatform
 import EtcdWire
+import EtcdctlCore
 
 /// `etcdctl doctor`: its flags, its exit status and its report.
 ///

@@ -2,6 +2,7 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdWire
+import EtcdctlCore
 
 enum EndpointHashKV {
     static var command: Command {

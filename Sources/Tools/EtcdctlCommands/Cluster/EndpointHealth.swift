@@ -4,6 +4,7 @@ import EtcdClientCore
 import EtcdHTTP
 import EtcdPlatform
 import EtcdWire
+import EtcdctlCore
 
 enum EndpointHealth {
     static var command: Command {

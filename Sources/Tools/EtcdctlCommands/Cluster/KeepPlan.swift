@@ -3,6 +3,7 @@ import EtcdBase
 import EtcdClientCore
 import EtcdWire
 import Offline
+import Restoration
 
 /// What `etcdctl cluster keep` is about to do, in words for the operator.
 struct KeepPlan {

@@ -1,6 +1,7 @@
 import CommandLine
 import EtcdClientCore
 import EtcdWire
+import EtcdctlCore
 
 enum MemberPromote {
     static var command: Command {

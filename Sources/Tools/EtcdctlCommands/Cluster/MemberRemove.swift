@@ -1,6 +1,7 @@
 import CommandLine
 import EtcdClientCore
 import EtcdWire
+import EtcdctlCore
 
 enum MemberRemove {
     static var command: Command {

@@ -1,6 +1,7 @@
 import CommandLine
 import EtcdClientCore
 import EtcdWire
+import EtcdctlCore
 
 enum MemberUpdate {
     static var command: Command {

@@ -4,6 +4,7 @@ import EtcdBase
 import EtcdClientCore
 import EtcdPlatform
 import EtcdWire
+import EtcdctlCore
 
 /// `etcdctl timeline`: its flags and its output.
 enum TimelineCommand {

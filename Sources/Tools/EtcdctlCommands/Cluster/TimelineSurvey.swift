@@ -5,6 +5,7 @@ import EtcdClientCore
 import EtcdHTTP
 import EtcdPlatform
 import EtcdWire
+import EtcdctlCore
 
 /// Asks the given endpoints and all members' client URLs for their timelines. It goes on without a login or the member list, since a lost quorum
 /// may deny both. The client's thread.

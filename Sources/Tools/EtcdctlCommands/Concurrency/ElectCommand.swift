@@ -4,6 +4,7 @@ import EtcdClientCore
 import EtcdCoordination
 import EtcdPlatform
 import EtcdWire
+import EtcdctlCore
 
 enum ElectCommand {
     static var command: Command {

@@ -5,6 +5,7 @@ import EtcdCoordination
 import EtcdHTTP
 import EtcdPlatform
 import EtcdWire
+import EtcdctlCore
 
 /// The lease under which a command holds a lock or leads, and the signals that end the command.
 ///

@@ -4,6 +4,7 @@ import EtcdClientCore
 import EtcdCoordination
 import EtcdPlatform
 import EtcdWire
+import EtcdctlCore
 import Glibc
 
 /// Exit status any (`etcdctl lock NAME COMMAND`, `etcd-confd -- COMMAND`): The program returns the exit status of `COMMAND`. If a signal killed that

@@ -1,6 +1,7 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
+import EtcdctlCore
 
 enum CompactionCommand {
     static var command: Command {

@@ -2,6 +2,7 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdWire
+import EtcdctlCore
 
 enum DelCommand {
     static var command: Command {
@@ -46,7 +47,7 @@ enum DelCommand {
     }
 
     static func simple(_ response: Etcdserverpb.DeleteRangeResponse, _ output: Output) -> [UInt8] {
-        Array("\(response.deleted)\n".utf8) + response.prevKvs.flatMap { output.pair($0) }
+        Array("\(response.deleted)\n".utf8) + output.pairs(response.prevKvs)
     }
 
     private static func print(_ response: Etcdserverpb.DeleteRangeResponse, _ output: Output) throws(ExitError) {
@@ -57,6 +58,6 @@ enum DelCommand {
 
     static func fields(_ response: Etcdserverpb.DeleteRangeResponse) -> String {
         Output.fields(response.header) + "\"Deleted\" : \(response.deleted)\n"
-            + response.prevKvs.map { Output.fields("Prev", $0) }.joined()
+            + Output.fields("Prev", response.prevKvs)
     }
 }

@@ -2,6 +2,7 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdWire
+import EtcdctlCore
 
 enum GetCommand {
     static var command: Command {
@@ -131,11 +132,11 @@ enum GetCommand {
     }
 
     static func simple(_ response: Etcdserverpb.RangeResponse, _ output: Output, keysOnly: Bool = false, valueOnly: Bool = false) -> [UInt8] {
-        response.kvs.flatMap { output.pair($0, keyOnly: keysOnly, valueOnly: valueOnly) }
+        output.pairs(response.kvs, keyOnly: keysOnly, valueOnly: valueOnly)
     }
 
     static func fields(_ response: Etcdserverpb.RangeResponse) -> String {
-        Output.fields(response.header) + response.kvs.map { Output.fields("", $0) }.joined()
+        Output.fields(response.header) + Output.fields("", response.kvs)
             + "\"More\" : \(response.more)\n\"Count\" : \(response.count)\n"
     }
 

@@ -1,5 +1,6 @@
 import CommandLine
 import EtcdClientCore
+import EtcdctlCore
 
 extension KeyRange {
     static func checkFlags(_ invocation: Invocation) throws(ExitError) {

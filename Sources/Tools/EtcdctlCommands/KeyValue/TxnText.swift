@@ -1,5 +1,6 @@
 import CommandLine
 import EtcdClientCore
+import EtcdctlCore
 
 /// Parses the lines that describe a transaction.
 enum TxnText {

@@ -3,6 +3,7 @@ import EtcdBase
 import EtcdClientCore
 import EtcdPlatform
 import EtcdWire
+import EtcdctlCore
 
 /// Exit status 2 (`etcdctl lease keep-alive --once`): The lease was not renewed.
 enum LeaseKeepAliveCommand {

@@ -3,6 +3,7 @@ import EtcdBase
 import EtcdClientCore
 import EtcdPlatform
 import EtcdWire
+import EtcdctlCore
 import EtcdutlCommands
 import Offline
 

@@ -3,6 +3,7 @@ import EtcdBase
 import EtcdClientCore
 import EtcdPlatform
 import EtcdWire
+import EtcdctlCore
 
 /// Says on standard error that a member's defragmentation goes on: after a second, and then every five. Members do not tell how far they are, so
 /// it shows the time, and how much there is to copy. Loop's thread.

@@ -1,5 +1,6 @@
 import CommandLine
 import EtcdClientCore
+import EtcdctlCore
 import EtcdutlCommands
 
 enum SnapshotCommand {

@@ -2,6 +2,7 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdPlatform
+import EtcdctlCore
 import Glibc
 
 /// Downloads a snapshot. Decides how long to wait for the member, and leaves the bytes to `SnapshotSink`.

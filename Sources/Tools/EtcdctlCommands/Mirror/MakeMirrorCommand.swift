@@ -2,6 +2,7 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdPlatform
+import EtcdctlCore
 
 enum MakeMirrorCommand {
     static var command: Command {
@@ -69,28 +70,5 @@ enum MakeMirrorCommand {
         } catch {
             throw .arguments("destination: \(error)")
         }
-    }
-}
-
-/// The names of copied keys.
-struct MirrorNames {
-    let prefix: [UInt8]
-    let destination: [UInt8]
-
-    init(prefix: String, destination: String, isAtRoot: Bool) throws(ExitError) {
-        if isAtRoot, !destination.isEmpty {
-            throw .arguments("`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose one")
-        }
-        self.prefix = Array(prefix.utf8)
-        self.destination = isAtRoot ? [] : destination.isEmpty ? self.prefix : Array(destination.utf8)
-    }
-
-    func copy(of key: [UInt8]) throws(ExitError) -> [UInt8] {
-        let name = destination + key.dropFirst(prefix.count)
-        guard !name.isEmpty else {
-            throw ExitError(
-                ExitError.Status.error, "the key \(GoText.quote(key)) has no name left without its prefix; give a --dest-prefix or a longer --prefix")
-        }
-        return name
     }
 }

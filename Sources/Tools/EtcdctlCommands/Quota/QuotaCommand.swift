@@ -2,6 +2,7 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdWire
+import EtcdctlCore
 import MVCC
 
 /// `etcdctl quota`. A quota is an ordinary key (`QuotaRule`), so these commands work with every etcd.

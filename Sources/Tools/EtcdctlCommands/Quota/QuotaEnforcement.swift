@@ -4,6 +4,7 @@ import EtcdBase
 import EtcdClientCore
 import EtcdPlatform
 import EtcdWire
+import EtcdctlCore
 
 /// Finds out whether the members will enforce a quota that was just stored. It asks each at its own client URLs.
 enum QuotaEnforcement {

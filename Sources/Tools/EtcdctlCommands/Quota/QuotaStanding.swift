@@ -2,6 +2,7 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdWire
+import EtcdctlCore
 import MVCC
 
 /// One quota with the usage of its prefix, and how they are printed.
@@ -19,7 +20,7 @@ struct QuotaStanding {
         prefix = Array(key.dropFirst(QuotaRule.keyPrefix.count))
         do throws(QuotaRule.Fault) { rule = try QuotaRule(key: key.rawSpan, value: value.rawSpan) } catch { fault = error.description }
         if position >= QuotaRule.countMax { fault = "there are more than \(QuotaRule.countMax) quotas" }
-        let source = try UsageSource(context, title: "Counting \(GoText.quote(prefix))")
+        let source = try UsageSource(context.client(), title: "Counting \(GoText.quote(prefix))")
         do throws(ClientError) { used = try Self.measure(prefix, source) } catch {
             guard error.known == .permissionDenied else { throw error.exit }
         }

@@ -5,6 +5,7 @@ import EtcdClientCore
 import EtcdHTTP
 import EtcdPlatform
 import EtcdWire
+import EtcdctlCore
 
 /// Calls sitepb.Sites at single members: the given endpoints, and those that the members advertise. It never logs in, because that needs a quorum.
 final class SiteClient {

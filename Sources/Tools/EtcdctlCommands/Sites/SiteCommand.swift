@@ -3,6 +3,7 @@ import EtcdBase
 import EtcdClientCore
 import EtcdPlatform
 import EtcdWire
+import EtcdctlCore
 
 /// The members decide each step. These commands find one to ask, repeat the question, and tell the operator.
 enum SiteCommand {

@@ -3,6 +3,7 @@ import EtcdBase
 import EtcdClientCore
 import EtcdPlatform
 import EtcdWire
+import EtcdctlCore
 import Exports
 
 /// The way back after a takeover. Decides whose writes are saved, and that no member rejoins before the file is durable.

@@ -3,6 +3,7 @@ import EtcdBase
 import EtcdClientCore
 import EtcdPlatform
 import EtcdWire
+import EtcdctlCore
 import Exports
 import Glibc
 
@@ -130,7 +131,7 @@ enum ExportCommand {
             "no key is under \(GoText.quote(prefix)) at revision \(revision)"
             + (isFileName ? "; a file is named with --output" : miss.advice(forPrefix: prefix))
         guard let path, Files.stamp(path)?.bytes ?? 0 > 0 else { return Terminal.warn(text) }
-        let count: Int? = (try? ImportCommand.read(path, path))?.entries.count
+        let count: Int? = (try? ExportFile.read(path, path))?.entries.count
         guard count != 0 else { return Terminal.warn(text) }
         let content: String = count.map(KeyText.count) ?? "other content"
         throw ExitError(ExitError.Status.error, "\(path) has \(content) and was not overwritten, because \(text)")

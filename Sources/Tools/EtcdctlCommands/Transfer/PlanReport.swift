@@ -3,6 +3,7 @@ import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
 import EtcdWire
+import EtcdctlCore
 import Exports
 
 /// Shows a `KeyPlan`, has it written, and tells how that ended. Decides the output and the exit status that `import` and `undo` share.

@@ -2,6 +2,7 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdWire
+import EtcdctlCore
 import Offline
 
 /// Makes the keys under a prefix what they were. Decides where the earlier state is read, and asks before it writes.

@@ -1,6 +1,7 @@
 import EtcdBase
 import EtcdClientCore
 import EtcdPlatform
+import EtcdctlCore
 import Exports
 
 /// Decides how an undo from the history can go on after it has stopped halfway. Once its revision is compacted, the plan may hold the last copy of

@@ -2,6 +2,7 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdWire
+import EtcdctlCore
 import Exports
 
 /// Decides whether the arguments of `undo` may not select what the user meant: nothing at all, or the neighbours of a prefix.

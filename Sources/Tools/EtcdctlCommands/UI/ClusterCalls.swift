@@ -3,6 +3,7 @@ import EtcdClientCore
 import EtcdHTTP
 import EtcdPlatform
 import EtcdWire
+import EtcdctlCore
 import Service
 
 /// Makes the console's calls at a cluster: with the token of the page's login if it has one, and else as etcdctl's own user or certificate.

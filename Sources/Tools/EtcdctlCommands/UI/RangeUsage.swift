@@ -3,6 +3,7 @@ import EtcdClientCore
 import EtcdHTTP
 import EtcdPlatform
 import EtcdWire
+import EtcdctlCore
 import Synchronization
 
 /// Answers the usage calls for members that lack them, from paged ranges (`UsageSource`). Each call has a thread and a client of its own, and stops

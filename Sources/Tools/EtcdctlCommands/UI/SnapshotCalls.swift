@@ -4,6 +4,7 @@ import EtcdClientCore
 import EtcdHTTP
 import EtcdPlatform
 import EtcdWire
+import EtcdctlCore
 import MVCC
 import Offline
 import Service
@@ -157,13 +158,6 @@ extension ClientError {
         case let error as ClientError: self = error
         case let refusal as UsageRefusal: self.init(code: GRPCCode.invalidArgument, message: "etcdserver: " + refusal.text)
         default: self.init(code: error is ToolError ? GRPCCode.dataLoss : GRPCCode.internal, message: "\(error)")
-        }
-    }
-
-    /// Only a proxy sets this field of the usage calls, and only a member applies it.
-    static func refuse(namespace: [UInt8]) throws(ClientError) {
-        guard namespace.isEmpty else {
-            throw ClientError(code: GRPCCode.invalidArgument, message: "a namespace cannot be used here; put it in the prefix")
         }
     }
 }

@@ -6,6 +6,7 @@ import EtcdClientCore
 import EtcdHTTP
 import EtcdPlatform
 import EtcdWire
+import EtcdctlCore
 import Gateway
 import Glibc
 import Offline

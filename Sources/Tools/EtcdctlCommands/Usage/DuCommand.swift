@@ -2,6 +2,7 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdWire
+import EtcdctlCore
 
 enum DuCommand {
     static var command: Command {
@@ -24,7 +25,7 @@ enum DuCommand {
         ) { invocation throws(ExitError) in
             let context = CommandContext(invocation)
             let request = try parse(context)
-            let source = try UsageSource(context, title: "reading")
+            let source = try UsageSource(context.client(), title: "reading")
             try UsageText.check(context.output)
             let usage = try attempt { () throws(ClientError) in try read(request, from: source) }
             Terminal.print(context.output.format == .json ? json(usage) : Array(text(usage, context.output).utf8))

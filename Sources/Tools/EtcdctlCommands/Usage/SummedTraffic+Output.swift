@@ -2,6 +2,7 @@ import CommandLine
 import Doctor
 import EtcdBase
 import EtcdWire
+import EtcdctlCore
 
 /// How `etcdctl top` prints the sums.
 extension SummedTraffic {

@@ -5,6 +5,7 @@ import EtcdClientCore
 import EtcdHTTP
 import EtcdPlatform
 import EtcdWire
+import EtcdctlCore
 
 enum TopCommand {
     static var command: Command {

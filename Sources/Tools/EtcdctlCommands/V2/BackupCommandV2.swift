@@ -1,5 +1,6 @@
 import CommandLine
 import EtcdBase
+import EtcdctlCore
 import EtcdutlCommands
 import Offline
 

@@ -2,6 +2,7 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdPlatform
+import EtcdctlCore
 
 /// One run of a command for the v2 API: its flags, the environment, and the client.
 final class ContextV2 {

@@ -1,5 +1,6 @@
 import CommandLine
 import EtcdClientCore
+import EtcdctlCore
 
 /// Reading and writing keys and directories.
 enum KeyCommandsV2 {

@@ -2,6 +2,7 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdPlatform
+import EtcdctlCore
 import Glibc
 
 /// Waiting for changes of keys.

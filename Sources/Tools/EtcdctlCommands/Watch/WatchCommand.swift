@@ -3,6 +3,7 @@ import EtcdBase
 import EtcdClientCore
 import EtcdPlatform
 import EtcdWire
+import EtcdctlCore
 
 enum WatchCommand {
     static var command: Command {
@@ -100,4 +101,8 @@ struct WatchTarget {
         self.options = options
         self.program = program
     }
+}
+
+extension WatchBacklog {
+    func watch(_ target: WatchTarget) { watch(target.options.request(target.range), running: target.program) }
 }

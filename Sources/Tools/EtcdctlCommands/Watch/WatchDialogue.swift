@@ -2,6 +2,7 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdPlatform
+import EtcdctlCore
 
 /// `watch -i`: each line begins a watch or requests a progress notification; events are printed when they arrive.
 final class WatchDialogue: EventHandler {

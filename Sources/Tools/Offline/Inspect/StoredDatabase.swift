@@ -6,8 +6,8 @@ import Storage
 /// The buckets of a database file of either kind, bbolt or LMDB. The file is only read, and never mapped, so that its size costs no memory.
 ///
 /// Members of both kinds lock their database. This object holds a shared lock: it is refused while one runs, and none starts meanwhile.
-final class StoredDatabase {
-    let byteCount: Int
+package final class StoredDatabase {
+    package let byteCount: Int
     private let file: WindowedFile
     private let format: Format
 
@@ -72,7 +72,7 @@ final class StoredDatabase {
     }
 
     /// A bucket that the file lacks is empty.
-    func scan(_ bucket: Bucket, _ body: LMDBFileReader.Visitor) throws {
+    package func scan(_ bucket: Bucket, _ body: LMDBFileReader.Visitor) throws {
         switch format {
         case .lmdb(let reader): try reader.scan(bucket, body)
         case .bolt(let reader, let buckets):
@@ -90,7 +90,7 @@ final class StoredDatabase {
     }
 
     /// A value whose place `scan` has told.
-    func value(at place: Int, count: Int) throws -> Bytes { try file.read(place, count) }
+    package func value(at place: Int, count: Int) throws -> Bytes { try file.read(place, count) }
 }
 
 extension FileDescriptor {

@@ -39,7 +39,7 @@ package final class StoredKeys {
     package private(set) var appliedIndex = LogIndex.zero
     package private(set) var appliedTerm = Term.zero
 
-    let database: StoredDatabase
+    package let database: StoredDatabase
     /// The user's file, which is `database` unless a log was applied.
     let stored: StoredDatabase
     private let opened: OpenedDatabase
@@ -158,7 +158,7 @@ package final class StoredKeys {
     }
 
     /// Scans a bucket, and then waits for the comparison of the file with its digest.
-    func read(_ bucket: Bucket, _ body: LMDBFileReader.Visitor) throws(ToolError) {
+    package func read(_ bucket: Bucket, _ body: LMDBFileReader.Visitor) throws(ToolError) {
         do { try database.scan(bucket, body) } catch { throw Self.explain(error, opened) }
         digestThread = nil
         guard digest?.fault == nil else { throw .wrongDigest(files.path) }

@@ -62,7 +62,7 @@ extension BoltReader {
         while try cursor.next() { try body(cursor.key, cursor.value) }
     }
 
-    func entries(of bucket: Bucket) throws -> [[UInt8]: [UInt8]] {
+    package func entries(of bucket: Bucket) throws -> [[UInt8]: [UInt8]] {
         var entries: [[UInt8]: [UInt8]] = [:]
         try forEachEntry(of: Array(bucket.name.utf8)) { entries[$0.array] = $1.array }
         return entries

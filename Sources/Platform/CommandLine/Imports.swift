@@ -1,0 +1,2 @@
+// `TextIO` is the optimized part of this module.
+@_exported import TextIO

@@ -1,0 +1,66 @@
+import Cluster
+import CommandLine
+import DataFiles
+import EtcdBase
+import EtcdPlatform
+import EtcdWire
+import Storage
+
+/// Describes a snapshot or a copy of a member's data, so that an operator can notice a wrong one.
+package struct DataSummary {
+    private var revision: Int64 = 1
+    private var keyCount: Int = 0
+    package private(set) var members: [ClusterMember] = []
+    /// The number of the data directory that the snapshot was saved from, if the file has it.
+    package private(set) var origin: UInt64?
+    /// In nanoseconds since 1970. A snapshot does not record when it was saved.
+    private let modified: Int64?
+
+    /// It is the directory of a member that has started without data, and has not received any.
+    package var hasNeverServed: Bool { revision == 1 && members.allSatisfy(\.clientURLs.isEmpty) }
+
+    package init(of path: String) throws(ToolError) { try self.init(OpenedDatabase(StoredFiles(path, logFlag: nil), identityPath: nil)) }
+
+    /// Reads all rows once.
+    package init(_ source: OpenedDatabase) throws(ToolError) {
+        modified = source.files.database.flatMap(Files.stamp)?.modified
+        let path: String = try source.current()
+        do { try read(path) } catch { throw ToolError(source.naming("\(error)")) }
+    }
+
+    private mutating func read(_ path: String) throws {
+        let database = try StoredDatabase(path, timeout: .zero)
+        var keys: Set<Int> = []
+        var latest: Int64 = max(1, try database.position().compactRevision)
+        try database.scan(.key) { key, value, _ in
+            guard let (row, isTombstone) = RevisionKey.decode(key) else { return }
+            latest = max(latest, row.main)
+            guard let hash = try Self.hashOfKey(in: value) else { return }
+            if isTombstone { keys.remove(hash) } else { keys.insert(hash) }
+        }
+        var found: [ClusterMember] = []
+        try database.scan(.members) { _, value, _ in
+            if let description = try? MemberDescription(json: value) { found.append(ClusterMember(description)) }
+        }
+        var bytes = ByteBuffer()
+        try FileDescriptor(path).read(BoltOrigin.byteCount, at: BoltOrigin.offset, into: &bytes)
+        revision = latest
+        keyCount = keys.count
+        members = found
+        origin = BoltOrigin.number(in: bytes.span)
+    }
+
+    /// Nil for the row without a key that `--bump-revision` writes.
+    private static func hashOfKey(in row: RawSpan) throws(WireError) -> Int? {
+        let view = try Mvccpb.KeyValue.View(decoding: row)
+        guard !view.key.isEmpty else { return nil }
+        var hasher = Hasher()
+        unsafe row.subscripted(view.key).withUnsafeBytes { unsafe hasher.combine(bytes: $0) }
+        return hasher.finalize()
+    }
+
+    package var content: String {
+        let date: String = modified.map { ", file modified at \(WallTime.shortest($0 - $0 % 1_000_000_000))" } ?? ""
+        return "revision \(revision), \(keyCount) \(keyCount == 1 ? "key" : "keys")\(date)"
+    }
+}

@@ -1,0 +1,44 @@
+import Cluster
+import CommandLine
+import DataFiles
+import EtcdBase
+import Offline
+
+extension DataSummary {
+    /// A sentence that says whether the data comes from the cluster in `directories`.
+    func relation(to directories: MemberDirectories, of files: StoredFiles) -> String {
+        let number: UInt64? = files.member.flatMap { DataDirectory.incarnation(inMember: $0) } ?? origin
+        let isKnown: Bool = directories.contains(directory: files.path) || number.map(directories.knows) == true
+        if isKnown { return "It comes from this cluster" }
+        guard !members.isEmpty else { return "It does not say which cluster it comes from" }
+        let names: String = members.map { GoText.quote($0.label) }.ordered().joined(separator: ", ")
+        guard let current = directories.newestMembers else { return "There is no data here to compare it with. Its members were \(names)" }
+        let sharesAddress: Bool = !Set(current.flatMap(\.peerURLs)).isDisjoint(with: members.flatMap(\.peerURLs))
+        guard sharesAddress else { return "It comes from ANOTHER cluster, whose members were \(names)" }
+        return "Its members have this cluster's addresses, so it comes from this cluster or from an earlier one at those addresses"
+    }
+}
+
+extension MemberDirectories {
+    /// Prints what is about to be restored. A file that cannot be read is left to the restore, which explains the damage.
+    @discardableResult
+    func announce(_ source: OpenedDatabase) -> DataSummary? {
+        guard let summary = try? DataSummary(source) else { return nil }
+        StandardStreams.errorLine("\(source.files.path) has \(summary.content). \(summary.relation(to: self, of: source.files))")
+        return summary
+    }
+
+    /// Describes the newest data among the members' parts of a kept copy.
+    package func describe(kept name: String) -> String {
+        let parts: [(member: String, log: LogSurvey?)] = names.filter { hasKeptData($0, name) }.map { member in
+            (member, try? LogSurvey(keptData(member, name) + "/wal", from: LogIndex(.max)))
+        }
+        guard let newest = parts.max(by: { $0.log?.state.commit ?? .zero < $1.log?.state.commit ?? .zero }) else { return "no data" }
+        let current: Set<ClusterID> = Set(names.compactMap { owner(ofLog: $0)?.cluster })
+        let cluster: String =
+            newest.log.map { "cluster \($0.cluster.hex), which is \(current.contains($0.cluster) ? "" : "not ")the current one" } ?? "no log"
+        do throws(ToolError) {
+            return "\(try DataSummary(of: keptData(newest.member, name)).content); \(cluster)"
+        } catch { return "cannot be read (\(error)); \(cluster)" }
+    }
+}

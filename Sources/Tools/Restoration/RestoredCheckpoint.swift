@@ -1,0 +1,36 @@
+import CommandLine
+import DataFiles
+import EtcdBase
+import EtcdPlatform
+import MemberFlags
+import Offline
+import Storage
+
+/// `--keep-bbolt` for a restore: writes `member/snap/db` beside the restored database, as a member with that setting would.
+package enum RestoredCheckpoint {
+    private static let variable: String = "ETCD_KEEP_BBOLT"
+
+    /// Nil if no file is wanted. The flag takes precedence over the member's variable, and that variable over the default of the compat image.
+    package static func purpose(flag: Bool? = nil) throws(ToolError) -> BboltPurpose? {
+        if let flag { return flag ? .rollback : nil }
+        let text: String = ProcessEnvironment.all.last { $0.name == variable }?.value ?? ""
+        if text.isEmpty { return EtcdInvocation.isInCompatImage ? .fileOnly : nil }
+        do throws(GoTextError) { return try GoText.bool(text) ? .rollback : nil } catch {
+            throw ToolError("\(variable) is \(GoText.quote(text)); set it to true or false, or unset it")
+        }
+    }
+
+    /// The files that `write` creates in the folder `member`, besides the checkpoint.
+    static let companions: [String] = ["incarnation", DataDirectory.keepBboltName]
+
+    static func write(_ store: BackendWriter, for purpose: BboltPurpose, inMember member: String, logger: Logger) throws {
+        try Files.replace("\(member)/\(DataDirectory.keepBboltName)", with: Bytes(purpose.rawValue))
+        guard try purpose == .fileOnly || !store.hasV2KeysWithoutPlace() else {
+            return logger.warn("member/snap/db is not written, because the snapshot has keys of the v2 API, which upstream etcd lacks from 3.6 on")
+        }
+        // A member continues only a checkpoint that has the number of its own directory.
+        let incarnation: UInt64 = try DataDirectory.takeIncarnation(member + "/incarnation")
+        try BoltCheckpoint.create(member + "/snap/db").commit(store, mark: incarnation)
+        try Files.syncDirectory(member + "/snap")
+    }
+}

@@ -1,10 +1,13 @@
 """Loads that fit into the memory are served completely, and clients wait instead of being disconnected (docs/reference/resources.md)."""
 
 import base64
+import collections
 import concurrent.futures
 import contextlib
 import json
 import os
+import time
+from http.client import HTTPConnection
 
 import grpc
 import pytest
@@ -18,8 +21,10 @@ from etcdtest.pair import http
 from etcdtest.proxy import Proxy
 from etcdtest.rpc import Client, kv
 from etcdtest.server import Server
+from etcdtest.waiting import PATIENCE
 
 MIB = 1 << 20
+FORM = {"Content-Type": "application/x-www-form-urlencoded"}
 LARGE = os.urandom(10**6)
 
 
@@ -127,6 +132,40 @@ def test_json_clients_that_all_begin_a_large_put_wait_for_each_other():
     with small("member", 128) as server, concurrent.futures.ThreadPoolExecutor(120) as pool:
         statuses = list(pool.map(lambda _: http(server.endpoint + "/v3/kv/put", "POST", body)[0], range(120)))
         assert statuses == [200] * 120
+
+
+def test_concurrent_v2_puts_are_served_until_their_history_fills_the_memory():
+    def put(_) -> str:
+        try:
+            status, _, text = http(server.endpoint + "/v2/keys/k", "PUT", b"value=" + b"v" * 500_000, FORM)
+        except OSError:
+            # The uploads that were admitted earlier no longer fit beside the history.
+            return "disconnected"
+        return "served" if status in (200, 201) else "full" if "no memory for more keys or leases" in text else text
+
+    with Server(paths.OURS, security=False, flags=["--enable-v2"]) as server, memory_limit(server, 96 * MIB):
+        server.start()
+        with concurrent.futures.ThreadPoolExecutor(150) as pool:
+            outcomes = collections.Counter(pool.map(put, range(250)))
+        assert server.running(), server.log_tail()
+    assert outcomes.keys() - {"disconnected"} == {"served", "full"}
+    assert outcomes["served"] > 40
+
+
+def test_the_http_proxy_passes_large_responses_to_many_slow_clients():
+    def read_slowly(_):
+        with contextlib.closing(HTTPConnection(proxy.address, timeout=PATIENCE)) as connection:
+            connection.request("GET", "/v2/keys/k")
+            response, count = connection.getresponse(), 0
+            while piece := response.read(60_000):
+                count += len(piece)
+                time.sleep(0.1)
+            return count
+
+    with Server(paths.OURS, security=False, flags=["--enable-v2"]) as member:
+        http(member.start().endpoint + "/v2/keys/k", "PUT", b"value=" + b"v" * 10**6, FORM)
+        with limited(Proxy("http", [member.address]), 48) as proxy, concurrent.futures.ThreadPoolExecutor(200) as pool:
+            assert min(pool.map(read_slowly, range(200))) > 10**6
 
 
 def test_a_member_that_is_full_of_watchers_answers_health_checks_and_names_the_memory_limit():

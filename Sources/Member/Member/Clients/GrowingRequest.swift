@@ -5,12 +5,11 @@ import Replica
 
 /// The requests that a member rejects when its keys and leases nearly fill the memory. Deletions and compactions still pass, and so do reads.
 enum GrowingRequest {
-    static var refusal: String {
-        "etcdserver: no memory for more keys or leases; \(MemoryLimit.ofProcess.shortageText), or delete keys, compact and restart"
-    }
+    static var refusal: String { "etcdserver: no memory for more keys or leases; \(MemoryLimit.ofProcess.shortageText)" }
 
     static func addsData(_ method: RequestMethod, _ message: RawSpan) -> Bool {
         if method == .txn { return (try? Etcdserverpb.TxnRequest(decoding: message)).map(hasPut) ?? false }
+        if method == .v2 { return ["PUT", "POST"].contains((try? Etcdserverpb.Request(decoding: message))?.method) }
         return method == .put || method == .leaseGrant
     }
 

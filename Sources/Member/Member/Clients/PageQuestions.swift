@@ -20,6 +20,9 @@ final class PageQuestions: ReplicaAccess {
     var isEmpty: Bool { waiting.isEmpty && followers.isEmpty }
 
     func ask(_ question: ReplicaQuestion, for reply: PageReply, then continuation: @escaping (ReplicaAnswer) -> Void) {
+        if link.server.isMemoryFull, GrowingRequest.addsData(question.method, question.message.span) {
+            return continuation(.failure(code: GRPCCode.resourceExhausted, text: GrowingRequest.refusal))
+        }
         waiting[reply.stream] = continuation
         add(question, reply.stream)
     }

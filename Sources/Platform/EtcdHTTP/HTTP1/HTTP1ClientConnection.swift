@@ -242,7 +242,7 @@ package final class HTTP1ClientConnection: ConnectorDelegate, EventHandler, Time
     }
 
     private func readSome() {
-        let buffer = unsafe context.readBuffer
+        let buffer = unsafe UnsafeMutableRawBufferPointer(rebasing: context.readBuffer.prefix(context.readBytesMax))
         switch unsafe stream?.read(into: buffer) ?? .ended {
         case .wouldBlock: return
         case .ended: ended()

@@ -10,6 +10,8 @@ package final class HTTP1ClientContext {
     private let proxies: ProxyRules
     /// Every connection reads into it; its contents last until the read is dealt with.
     let readBuffer: UnsafeMutableRawBufferPointer
+    /// The owner lowers this while it cannot pass the responses on.
+    package var readBytesMax: Int = .max
     private let resolver: Resolver
 
     package init(_ loop: EventLoop, limits: HTTP1ClientLimits = HTTP1ClientLimits(), dialer: Dialer = .plain, proxies: ProxyRules = .environment) {

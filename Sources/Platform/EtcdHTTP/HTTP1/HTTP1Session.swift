@@ -269,14 +269,13 @@ final class HTTP1Session {
         server.didCall = true
         if stream.isBodyStreamed { return server.uploads?.requestEnded(stream.handle) ?? () }
         guard !stream.ended else { return }
-        if stream.kind == .translatedUnary, !server.mayServe(stream.pending.count, on: connection) { return connection.makeWait(stream.handle) }
+        let isItsTurn: Bool = stream.kind == .translatedStreaming || server.mayServe(stream.pending.count, on: connection)
+        guard isItsTurn else { return connection.makeWait(stream.handle) }
         if stream.kind == .translatedUnary || stream.kind == .translatedStreaming {
             stream.translation?.bodyEnded(TranslatedCall(stream, server))
             return
         }
-        let body = Bytes(copying: stream.pending.span)
-        server.release(stream)
-        server.request(stream, body, isHTTP2: false)
+        server.requestHeld(stream, isHTTP2: false)
     }
 
     /// Answers a request that is not understood or too large; the connection cannot go on after it.

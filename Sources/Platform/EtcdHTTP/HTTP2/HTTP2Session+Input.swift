@@ -122,10 +122,8 @@ extension HTTP2Session {
             server.didCall = true
             server.grpc?.streamHalfClosed(stream.handle)
         case .plain:
-            server.didCall = true
-            let body = Bytes(copying: stream.pending.span)
-            server.release(stream)
-            server.request(stream, body, isHTTP2: true)
+            guard server.mayServe(stream.pending.count, on: connection) else { return connection.makeWait(stream.handle) }
+            server.requestHeld(stream, isHTTP2: true)
         case .translatedUnary: serveInOrder(stream)
         case .translatedStreaming: stream.translation?.bodyEnded(TranslatedCall(stream, server))
         case .head, .refused, .free: break

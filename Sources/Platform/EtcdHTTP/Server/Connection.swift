@@ -338,8 +338,16 @@ final class Connection: EventHandler, TimerHandler {
             guard server.mayServe(stream?.pending.count ?? 0, on: self) else { return }
             _ = pacing.takeNext()
             server.waitingCalls -= 1
-            guard let stream else { continue }
-            if case .http2(let session) = state { session.serve(stream) } else { stream.translation?.bodyEnded(TranslatedCall(stream, server)) }
+            if let stream { serve(stream) }
+        }
+    }
+
+    private func serve(_ stream: ServerStream) {
+        switch (state, stream.kind) {
+        case (.http2, .plain): server.requestHeld(stream, isHTTP2: true)
+        case (.http2(let session), _): session.serve(stream)
+        case (_, .plain): server.requestHeld(stream, isHTTP2: false)
+        default: stream.translation?.bodyEnded(TranslatedCall(stream, server))
         }
     }
 

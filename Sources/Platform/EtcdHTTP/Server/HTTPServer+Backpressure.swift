@@ -101,10 +101,11 @@ extension HTTPServer {
 
     /// A write is copied several times on its way to the database. The long calls of three members must also fit into the leader's uncommitted entries.
     private func hasRoomToServe(_ backpressure: Backpressure) -> Bool {
-        backpressure.servedBytes < min(backpressure.gauge.budget.guaranteedBytes / 4, 128 << 20) / group.serverCount
+        let part: Int = backpressure.gauge.isExhausted ? 32 : 4
+        return backpressure.servedBytes < min(backpressure.gauge.budget.guaranteedBytes / part, 128 << 20) / group.serverCount
     }
 
-    /// The service gets the message of a unary call, and has it until it answers.
+    /// The service gets the message of a unary call or the body of a plain request, and has it until it answers.
     @inline(__always)
     func keepMessage(_ stream: ServerStream, _ bytes: Int) {
         guard bytes > HTTPLimits.shortBytes else { return }
@@ -112,7 +113,17 @@ extension HTTPServer {
         stream.longCall = backpressure?.beginLongCall(bytes: bytes, now: loop.now)
     }
 
+    @inline(__always)
+    func endLongCall(of stream: ServerStream) {
+        guard let call = stream.longCall else { return }
+        stream.longCall = nil
+        backpressure?.end(call)
+    }
+
     // MARK: Responses
+
+    /// So much is unread that a service which passes responses on should hold as little of each as it can.
+    package var hasMuchUnread: Bool { unreadBytes > limits.guaranteed(of: .unreadBytes) / 2 }
 
     /// The service is to make no more long responses until clients have read some. Short ones are always allowed.
     package var hasTooMuchUnread: Bool {

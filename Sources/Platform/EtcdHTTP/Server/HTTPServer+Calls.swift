@@ -100,10 +100,7 @@ extension HTTPServer {
     @inline(__always)
     private func countEnd(of stream: ServerStream, code: Int) {
         calls.ended(stream.method, code: code)
-        if let call = stream.longCall {
-            stream.longCall = nil
-            backpressure?.end(call)
-        }
+        endLongCall(of: stream)
         if isFollowing { endFollowing(stream, code: code) }
     }
 
@@ -318,6 +315,14 @@ extension HTTPServer {
 
     // MARK: Plain HTTP
 
+    /// Hands the service a plain request whose whole body is held.
+    func requestHeld(_ stream: ServerStream, isHTTP2: Bool) {
+        didCall = true
+        let body: Bytes = Bytes(copying: stream.pending.span)
+        release(stream)
+        request(stream, body, isHTTP2: isHTTP2)
+    }
+
     /// Hands a complete request to the service.
     func request(_ stream: ServerStream, _ body: Bytes, isHTTP2: Bool) {
         if let answer = stream.answer {
@@ -331,7 +336,7 @@ extension HTTPServer {
         guard isReading || !hasTooMuchUnread else { return refuseForMemory(stream, "this connection has too many unread answers; read them first") }
         didCall = true
         stream.connection?.hasAsked = true
-        keepLong(stream, body.count)
+        keepMessage(stream, body.count)
         http.request(stream.handle, stream.head.request(body: body, isHTTP2: isHTTP2))
     }
 
@@ -359,7 +364,7 @@ extension HTTPServer {
         connection.needsFlush()
     }
 
-    /// Returns the stream's queued bytes; above `streamHighWater`, wait for `streamWritable`.
+    /// Returns the stream's queued bytes; above `streamHighWater`, wait for `streamWritable`. While `hasMuchUnread`, a stream is full sooner.
     @discardableResult
     package func write(_ stream: StreamHandle, body: Bytes) -> Int {
         guard let stream = self.stream(stream), !stream.ended, stream.headersSent, let connection = stream.connection else { return 0 }
@@ -367,7 +372,9 @@ extension HTTPServer {
         enqueue(stream, connection, Outgoing(head: body, shared: nil, prefixed: false))
         if case .http2(let session) = connection.state { session.resume(stream) }
         connection.needsFlush()
-        return stream.queuedBytes
+        guard hasMuchUnread, stream.queuedBytes >= limits.streamLowWater else { return stream.queuedBytes }
+        stream.overHighWater = true
+        return .max
     }
 
     package func end(_ stream: StreamHandle) {
@@ -396,6 +403,7 @@ extension HTTPServer {
         _ stream: ServerStream, _ connection: Connection, status: Int, headers: [(String, String)], shared: ResponseFields? = nil, body: Bytes
     ) {
         date.update()
+        endLongCall(of: stream)
         let status: Int = status == 401 && stream.head.hasLoginOfProxy ? 403 : status
         let isHEAD = stream.head.isHEAD
         switch connection.state {

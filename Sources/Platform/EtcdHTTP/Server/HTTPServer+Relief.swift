@@ -25,7 +25,11 @@ extension HTTPServer {
 
     private func isStillFull() -> Bool {
         guard let backpressure else { return false }
-        var isFull: Bool { backpressure.gauge.use.totalBytes - transitBytes > backpressure.gauge.budget.fullBytes }
+        let budget: MemoryBudget = backpressure.gauge.budget
+        var isFull: Bool {
+            let usedBytes: Int = backpressure.gauge.use.totalBytes
+            return usedBytes > budget.fullBytes && usedBytes - transitBytes > budget.disconnectionBytes
+        }
         guard isFull else { return false }
         returnFreedMemory()
         return isFull

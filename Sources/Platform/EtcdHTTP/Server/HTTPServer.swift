@@ -395,7 +395,10 @@ package final class HTTPServer: TurnHandler, TimerHandler {
         }
         release(stream)
         if stream.keptBytes != 0 { keep(stream, -stream.keptBytes) }
-        if stream.wasPlain { closeTranslated(stream) }
+        if stream.wasPlain {
+            endLongCall(of: stream)
+            closeTranslated(stream)
+        }
         if stream.queuedBytes > 0 { discount(stream, stream.queuedBytes) }
         if !stream.ended, stream.isKnownToService {
             stream.ended = true

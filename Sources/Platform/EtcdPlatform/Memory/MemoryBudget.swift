@@ -19,8 +19,8 @@ package struct MemoryBudget: Sendable {
     /// Above this, the clients that hold the most are disconnected, and a new connection needs the place of another one. The rest of the memory
     /// is for code, for the page cache, and for tables that double their size.
     package var disconnectionBytes: Int { limit.bytes / 3 * 2 }
-    /// Above this, a member accepts no more data.
-    package var fullBytes: Int { limit.bytes / 8 * 7 }
+    /// Above this, a member accepts no more data. The code and the writes that are under way need the rest, also in a small limit.
+    package var fullBytes: Int { limit.bytes - max(limit.bytes / 8, min(limit.bytes / 4, 16 << 20)) }
     /// This many connections are accepted however much memory is in use.
     package var guaranteedConnections: Int { max(64, guaranteedBytes / (24 << 10)) }
 }

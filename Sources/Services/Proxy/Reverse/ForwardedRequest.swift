@@ -103,7 +103,9 @@ final class ForwardedRequest: HTTP1ClientHandler, TimerHandler {
     func responseBegan(_ connection: HTTP1ClientConnection, _ response: HTTP1ClientResponse) {
         self.response = response
         proxy.metrics.answered(method, status: response.status, after: proxy.context.loop.now - began)
-        isShort = response.header("content-length").flatMap { Int($0) }.map { $0 <= Self.shortBytesMax } ?? (response.status == 204)
+        proxy.fitReads()
+        let shortBytesMax: Int = method == "HEAD" ? Self.shortBytesMax : min(Self.shortBytesMax, proxy.bytesPerRequest)
+        isShort = response.header("content-length").flatMap { Int($0) }.map { $0 <= shortBytesMax } ?? (response.status == 204)
         guard !isShort else { return }
         proxy.server.begin(stream, status: response.status, headers: headers(of: response))
         guard method == "HEAD" else { return }
@@ -121,6 +123,7 @@ final class ForwardedRequest: HTTP1ClientHandler, TimerHandler {
         guard !isShort else { return body.append(bytes) }
         // A client that does not read has its member wait.
         if proxy.server.write(stream, body: Bytes(copying: bytes)) > proxy.server.limits.streamHighWater { connection.isPaused = true }
+        proxy.fitReads()
     }
 
     func goOn() { connection?.isPaused = false }

@@ -94,4 +94,12 @@ final class ReverseProxy {
     }
 
     func url(_ endpoint: Endpoint) -> TransportURL? { endpoint.url(isTLSDefault: connections.isTLSDefault) }
+
+    private static let pieceBytesMin: Int = 16 << 10
+
+    /// How much of its response each running request may hold at once, so that all of them fit into the memory.
+    var bytesPerRequest: Int { max(Self.pieceBytesMin, server.limits.guaranteed(of: .unreadBytes) / max(1, running.count)) }
+
+    /// What a client does not take stays in the proxy's memory. While that is much, the members' responses are read in small pieces.
+    func fitReads() { context.readBytesMax = server.hasMuchUnread ? Self.pieceBytesMin : .max }
 }

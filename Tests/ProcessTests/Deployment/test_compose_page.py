@@ -93,3 +93,12 @@ def test_a_full_quota_a_lost_volume_and_a_lost_majority(reader):
     reader.lose_volume("etcd2")
     reader.follow(RECOVERY, "Rebuild with Compose on one machine")
     assert reader.etcdctl("get last", "etcd2") == "last\nwrite\n"
+
+
+@pytest.mark.bounded(1200)
+def test_the_data_moves_to_a_cluster_with_tls_that_an_application_reaches(reader):
+    reader.follow(COMPOSE, "Start and stop", "Get etcdctl on the host")
+    try:
+        reader.follow(COMPOSE, "Move your data to a cluster with TLS", "Connect an application with TLS")
+    finally:
+        reader.checkout.run("docker compose -f compose/tls.yml down --volumes")

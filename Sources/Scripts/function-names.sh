@@ -14,7 +14,10 @@ readelf --symbols --wide "$1" | awk '$4 == "FUNC" && $3 != 0 { print $2, length(
 swift demangle --simplified <"$work/kept" >"$work/swift"
 c++filt --no-params <"$work/swift" >"$work/readable"
 # In the list of new names, `#` would begin a comment.
-paste -d ' ' "$work/kept" "$work/readable" | tr -d '#' >"$work/renamed"
+# The compiler's accessors for types and initial values get no name. They return at once, and their names would take 2 % of the file.
+generated='type metadata accessor|(lazy protocol|base) witness table accessor|associated (type|conformance)|variable initialization expression'
+paste -d ' ' "$work/kept" "$work/readable" | tr -d '#' | grep -vE "^[^ ]+ ($generated)" >"$work/renamed"
+cut -d ' ' -f 1 "$work/renamed" >"$work/named"
 
-llvm-objcopy --strip-all --keep-section=.symtab --keep-symbols="$work/kept" "$1" "$2"
+llvm-objcopy --strip-all --keep-section=.symtab --keep-symbols="$work/named" "$1" "$2"
 llvm-objcopy --redefine-syms="$work/renamed" "$2"

@@ -423,7 +423,7 @@ package final class HTTPServer: TurnHandler, TimerHandler {
         if piece.prefixed, stream.usesGzip { piece = compressed(piece) }
         if connection.isBehind { piece.separate() }
         let count = piece.count
-        if count >= SharedOutput.pieceBytesMin, let part = piece.longPart { piece.charge = sharedOutput.charge(part.block) }
+        if count >= SharedOutput.pieceBytesMin, piece.mayBeRepeated, let part = piece.longPart { piece.charge = sharedOutput.charge(part.block) }
         stream.queue.append(piece)
         connection.queuedBytes += count
         queued += count

@@ -25,6 +25,9 @@ struct Outgoing {
 
     private static let partMin = 8
 
+    /// Many streams share an event. They seldom share a whole answer, so only a very long one is worth looking up.
+    var mayBeRepeated: Bool { shared != nil || count >= 8 * SharedOutput.pieceBytesMin }
+
     /// The part that has nearly all of a long piece. Nil if both parts are long.
     var longPart: Bytes? {
         guard let shared, shared.count > head.count else { return count - head.count < SharedOutput.pieceBytesMin ? head : nil }

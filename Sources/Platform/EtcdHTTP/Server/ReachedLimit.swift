@@ -10,7 +10,7 @@ package enum ReachedLimit: Sendable {
     /// Names the limit, and the setting that raises it.
     package var text: String {
         switch self {
-        case .fixed: "a fixed limit was reached: see \"Limits and sizing\" in the manual"
+        case .fixed: "a fixed limit was reached: see docs/reference/resources.md"
         case .descriptors: "all connections are in use: raise the limit of open files (ulimit -n)"
         case .memory(let limit): limit.shortageText
         }

@@ -71,6 +71,14 @@ final class JSONCall {
 
     /// One message of a stream, in one or two parts.
     func part(_ message: Bytes, rest: Bytes?) throws(GRPCStatus) -> Bytes {
+        guard let rest, rest.count >= SharedEventText.eventBytesMin else { return try line(message, rest: rest) }
+        if let text = longTranslations.lastEvents.find(head: message, events: rest, bytesAreText: bytesAreText) { return text }
+        let text: Bytes = try line(message, rest: rest)
+        longTranslations.lastEvents.store(text, head: message, events: rest, bytesAreText: bytesAreText)
+        return text
+    }
+
+    private func line(_ message: Bytes, rest: Bytes?) throws(GRPCStatus) -> Bytes {
         var json = writer()
         json.open()
         json.name("result")

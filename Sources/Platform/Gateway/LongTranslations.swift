@@ -27,6 +27,7 @@ final class LongTranslations: TurnHandler {
     private var postponed: [StreamHandle: Untranslated] = [:]
     /// Of the answers that are being sent.
     private var texts: [StreamHandle: LongAnswerText] = [:]
+    var lastEvents: SharedEventText = .init()
 
     func add(_ call: TranslatedCall, _ json: JSONCall, _ message: Bytes, isLastPart: Bool? = nil) {
         server = call.server

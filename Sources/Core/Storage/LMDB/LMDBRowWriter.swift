@@ -6,6 +6,8 @@ import EtcdBase
 /// a quarter longer.
 struct LMDBRowWriter: ~Copyable {
     private let file: NewFileWriter
+    /// Two buffers of this size take turns. A running member may have little memory to spare.
+    private let pendingBytesMax: Int
     /// Pages that are not in the file yet.
     private var pages = ByteBuffer()
     /// Number of the first of them. The first two pages of the file are written last.
@@ -30,16 +32,18 @@ struct LMDBRowWriter: ~Copyable {
         let page: UInt64
     }
 
-    private static let pendingBytesMax = 4 << 20
     private static let heldLeavesMax = 256
     private static let childrenMax =
         (LMDBFormat.pageBytes - LMDBFormat.headerBytes) / (2 + LMDBFormat.nodeHeaderBytes + RevisionKey.byteCount + 1)
 
     init(_ path: String, _ pace: WritingPace = .full) throws(BackendError) {
-        self.init(try NewFileWriter(path, pace))
+        self.init(try NewFileWriter(path, pace), pendingBytesMax: pace == .polite ? 1 << 20 : 4 << 20)
     }
 
-    private init(_ file: consuming NewFileWriter) { self.file = file }
+    private init(_ file: consuming NewFileWriter, pendingBytesMax: Int) {
+        self.file = file
+        self.pendingBytesMax = pendingBytesMax
+    }
 
     private var nextPage: UInt64 { firstPending + UInt64(pages.count / LMDBFormat.pageBytes) }
 
@@ -65,7 +69,7 @@ struct LMDBRowWriter: ~Copyable {
     }
 
     private mutating func appendLongRow(_ key: RevisionKey, _ row: RawSpan, value: ByteRange) throws(BackendError) {
-        if pages.count >= (omitsLongRows ? 1 : Self.pendingBytesMax) { try flush() }
+        if pages.count >= (omitsLongRows ? 1 : pendingBytesMax) { try flush() }
         var key = key
         var head = ByteBuffer(capacity: 256)
         let (first, count) = (Int(nextPage), LongRow.pageCount(ofBytes: row.byteCount))
@@ -126,7 +130,7 @@ struct LMDBRowWriter: ~Copyable {
 
     /// Returns the number of its first page.
     private mutating func appendLongValue(_ row: RawSpan, _ sum: UInt32) throws(BackendError) -> UInt64 {
-        if pages.count >= Self.pendingBytesMax { try flush() }
+        if pages.count >= pendingBytesMax { try flush() }
         let page = nextPage
         let byteCount = LMDBFormat.headerBytes + row.byteCount + LMDBSum.byteCount
         let count = (byteCount + LMDBFormat.pageBytes - 1) / LMDBFormat.pageBytes
@@ -151,7 +155,7 @@ struct LMDBRowWriter: ~Copyable {
         }
         leaf.removeAll()
         counts.leafPages += 1
-        if pages.count >= Self.pendingBytesMax { try flush() }
+        if pages.count >= pendingBytesMax { try flush() }
     }
 
     private mutating func writeHeldLeaves() {
@@ -171,7 +175,7 @@ struct LMDBRowWriter: ~Copyable {
         let offset = Int(firstPending) * LMDBFormat.pageBytes
         firstPending = nextPage
         try file.begin(writing: &pages, at: offset)
-        pages.removeAll(keepingCapacity: pages.capacity <= 4 * Self.pendingBytesMax)
+        pages.removeAll(keepingCapacity: pages.capacity <= 4 * pendingBytesMax)
     }
 
     // MARK: The tree

@@ -214,6 +214,26 @@ import Testing
         #expect(status.replication == .replicate && status.inflightMessages == 3)
     }
 
+    @Test func `a follower with too many unanswered bytes gets empty appends until it answers`() throws {
+        let one = try TestNode {
+            $0.inflightBytesMax = 3
+            $0.messageBytesMax = 1
+        }
+        one.lead()
+        one.turn()
+        one.acknowledge(from: 2, 1)
+        one.turn()
+        _ = try one.node.propose(batch: (0..<10).map { Bytes("\($0)") })
+        #expect(one.turn().filter { $0.to == MemberID(2) }.map(\.entries.count) == [1, 1, 1])
+        // If the entries are lost, the follower rejects this append.
+        one.step(.heartbeatResponse, from: 2, term: one.node.term.rawValue)
+        let appends = one.turn().filter { $0.to == MemberID(2) }
+        #expect(appends.map(\.index) == [LogIndex(4)])
+        #expect(appends.map(\.entries.count) == [0])
+        one.acknowledge(from: 2, 3)
+        #expect(one.turn().filter { $0.to == MemberID(2) }.map(\.index) == [LogIndex(4), LogIndex(5)])
+    }
+
     @Test func `a follower in probe gets one message until it answers`() throws {
         let one = try TestNode()
         one.lead()

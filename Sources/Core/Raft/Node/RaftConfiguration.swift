@@ -15,6 +15,8 @@ package struct RaftConfiguration: Sendable {
     package var messageBytesMax: Int
     /// Unanswered append messages to one follower.
     package var inflightMessagesMax: Int
+    /// With so much entry data unanswered, a follower gets only empty appends. It keeps the entries in memory until its disk has them.
+    package var inflightBytesMax: Int = .max
     /// Bytes of uncommitted entry data that a leader accepts. The first proposal is always accepted.
     package var uncommittedBytesMax: Int
     /// Read requests that may wait for a leader or for a round. Beyond this, own requests are refused and other members' dropped.

@@ -118,13 +118,18 @@ extension RaftNode {
     /// Whether the member may get an append, and lacks something.
     private func lacksAppend(_ position: Int) -> Bool {
         guard membership[position].id != id, !membership[position].isPaused else { return false }
-        return membership[position].next <= log.lastIndex || membership[position].needsAppend || membership[position].commitSent < log.committed
+        return mayGetEntries(position) || membership[position].needsAppend || membership[position].commitSent < log.committed
+    }
+
+    private func mayGetEntries(_ position: Int) -> Bool {
+        membership[position].next <= log.lastIndex && membership[position].inflight.bytes < configuration.inflightBytesMax
     }
 
     /// The entries looked up last. Followers with the same `next` share one array.
     private struct SharedEntries {
         var next = LogIndex.zero
         var entries: [Entry] = []
+        var dataBytes: Int = 0
     }
 
     /// A probe that fits into one packet is repeated with its entries, which saves a round trip if it was lost.
@@ -134,17 +139,18 @@ extension RaftNode {
     private mutating func sendAppend(_ position: Int, _ shared: inout SharedEntries) -> Bool {
         guard isAppendDue(position) else { return false }
         let next = membership[position].next
-        let hasEntries = next <= log.lastIndex
+        let hasEntries = mayGetEntries(position)
         let previous = next.previous
         guard let previousTerm = log.term(at: previous) else {
             sendSnapshot(position)
             return false
         }
-        let isRepeatedProbe: Bool = membership[position].isLargeProbeSent
-        if shared.next != next, !isRepeatedProbe {
+        let isEmpty: Bool = membership[position].isLargeProbeSent || !hasEntries
+        if shared.next != next, !isEmpty {
             shared = SharedEntries(next: next, entries: log.entries(from: next, bytesMax: configuration.messageBytesMax))
+            for entry in shared.entries { shared.dataBytes += entry.data.count }
         }
-        let entries: [Entry] = isRepeatedProbe ? [] : shared.entries
+        let entries: [Entry] = isEmpty ? [] : shared.entries
         let last = LogIndex(previous.rawValue + UInt64(entries.count))
         let isNotice = !hasEntries && !membership[position].needsAppend && membership[position].state == .replicate
         var detail: Message.Detail = isNotice ? .commitNotice : .none
@@ -166,7 +172,7 @@ extension RaftNode {
         case .replicate:
             guard hasEntries else { return false }
             membership[position].next = last.next
-            membership[position].inflight.add(last)
+            membership[position].inflight.add(last, bytes: shared.dataBytes)
         case .snapshot: preconditionFailure("nothing is sent while a snapshot is under way")
         }
         return last < log.lastIndex

@@ -225,9 +225,12 @@ package struct Lessor: ~Copyable {
 
     /// All ids, ascending by deadline.
     package func list() -> [LeaseID] {
-        leases.filter { $0.id != .zero }
-            .sorted { $0.deadline != $1.deadline ? $0.deadline < $1.deadline : $0.id < $1.id }
-            .map(\.id)
+        // Slots are a tenth of the size of their leases.
+        var order: [UInt32] = []
+        order.reserveCapacity(leases.count - freeSlots.count)
+        for slot in leases.indices where leases[slot].id != .zero { order.append(UInt32(slot)) }
+        order.sort { (leases[Int($0)].deadline, leases[Int($0)].id) < (leases[Int($1)].deadline, leases[Int($1)].id) }
+        return order.map { leases[Int($0)].id }
     }
 
     /// The leases that have expired, at most `limit`. The caller proposes to revoke them, once in each round (`expiryRound`). A lease that

@@ -25,8 +25,13 @@ extension ReplicatedState {
             let (header, leases) = (header(stamp), lessor.list())
             let access = auth.leaseAccess(user)
             for lease in leases { try checkLeaseKeys(lease, .read, access) }
-            let statuses = leases.map { id in Etcdserverpb.LeaseStatus.with { $0.id = id.rawValue } }
-            Etcdserverpb.LeaseLeasesResponse.with { ($0.header, $0.leases) = (header, statuses) }.encode(into: &out)
+            Etcdserverpb.LeaseLeasesResponse.with { $0.header = header }.encode(into: &out)
+            // The list is the last field. Its elements are encoded one by one, because all of them together take several times the memory.
+            for id in leases {
+                out.append(0x12)
+                out.append(varint: UInt64(FieldSize.of(0x08, int64: id.rawValue)))
+                out.field(0x08, int64: id.rawValue)
+            }
         case .peerDowngradeEnabled:
             out.append(membership.downgradeTarget != nil ? "true" : "false")
         case .probeLinearizable, .probeSerializable:

@@ -65,6 +65,7 @@ extension Replica {
         fences.age(now: now, requestTimeout: configuration.requestTimeout)
         compactByItself()
         tendSpace(into: &effects)
+        admitWaitingDeletions(into: &effects)
         reads.repeatConfirmation(with: &raft)
         trackedCalls.tick(callWindow, now: now, effects.responses)
         usage.tick(now: now)

@@ -32,6 +32,8 @@ package struct Replica: ~Copyable {
     var proposals: ProposalQueue
     /// What the prefixes with a quota hold, and the writes that wait to be judged.
     var quotas: PrefixQuotas
+    /// The memory of range deletions, and those that wait for it.
+    var deletions: RangeDeletions = .init()
     /// What shows that proposals are lost.
     var fences: FenceTracking
     /// What became of the proxies' calls, and the proxies that wait to be told.

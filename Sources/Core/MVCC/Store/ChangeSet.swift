@@ -38,7 +38,9 @@ package struct ChangeSet: ~Copyable {
     package var isEmpty: Bool { changes.isEmpty }
 
     package mutating func removeAll() {
-        bytes.removeAll()
-        changes.removeAll(keepingCapacity: true)
+        // The next turn of puts is likely to be as large. A large deletion is rare.
+        let isLargeDeletion: Bool = bytes.count + changes.count * MemoryLayout<Change>.stride > 1 << 20 && changes.last?.isDelete == true
+        bytes.removeAll(keepingCapacity: !isLargeDeletion)
+        changes.removeAll(keepingCapacity: !isLargeDeletion)
     }
 }

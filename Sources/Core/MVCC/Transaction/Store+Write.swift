@@ -61,6 +61,9 @@ extension Store {
             try deleteUncounted(ref, &transaction, &changes)
             return index.countDeleted(1, beside: ref)
         }
+        // An array that doubles its size needs the memory of both sizes.
+        if deleted > changes.changes.count { changes.changes.reserveCapacity(changes.changes.count + deleted) }
+        backend.reserve(rows: deleted)
         // Deletions only mark records, so that positions in the index stay valid.
         var walk = index.walk(range)
         if request.prevKv { try appendReplaced(range, walk, &transaction, into: &out) }

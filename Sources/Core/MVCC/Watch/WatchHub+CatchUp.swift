@@ -174,13 +174,25 @@ extension WatchHub {
                     // cancelled again (etcd #10681).
                     watchers[Int(watcher)].options.insert(.wasSkipped)
                     cancelCompacted(watcher, record.next + 1, into: &outputs)
-                } else if hasEvents {
-                    deliver(watcher, set, from: mark, revision: published, into: &outputs)
+                } else {
+                    if hasEvents { deliver(watcher, set, from: mark, revision: published, into: &outputs) }
+                    if let omitted = set.omittedFrom { postpone(watcher, from: omitted, isTooLarge: set.count == 0, into: &outputs) }
                 }
             }
             forgetMatches(of: selector)
         }
         scratch.endDelivery()
+    }
+
+    /// The watcher gets the events from `revision` on in a later slice. If that revision alone does not fit into the memory, the watcher is cancelled
+    /// as by a compaction, which makes its client read the keys again.
+    private mutating func postpone(_ watcher: UInt32, from revision: Int64, isTooLarge: Bool, into outputs: inout WatchOutputs) {
+        watchers[Int(watcher)].options.insert(.wasSkipped)
+        guard watchers[Int(watcher)].next <= revision else { return }
+        watchers[Int(watcher)].next = revision
+        guard isTooLarge else { return }
+        oversizedRevision = revision
+        cancelCompacted(watcher, revision + 1, into: &outputs)
     }
 
     private mutating func advanceCandidates(past end: Int64) {

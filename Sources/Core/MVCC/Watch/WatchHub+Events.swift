@@ -52,15 +52,53 @@ extension WatchHub {
             expectedBytes += (changes.changes[Int(change)].kv.count + 16) * (isFull && changes.changes[Int(change)].previous != nil ? 2 : 1)
         }
         set.count = scratch.chosen.count
-        if !isAdjacent { outputs.events.reserve(expectedBytes) }
-        for place in 0..<set.count {
+        var checkedBytes: Int = outputs.events.count + limits.eventBytesPerCall
+        if !isAdjacent { outputs.events.reserve(min(expectedBytes, limits.eventBytesPerCall)) }
+        var place: Int = 0
+        while place < set.count {
+            if outputs.events.count > checkedBytes, !isAdjacent {
+                checkedBytes = .max
+                shorten(&set, encoded: place, isFull: isFull, changes, store)
+                continue
+            }
             let change = Int(scratch.chosen[place])
+            place += 1
             if !isAdjacent { encode(change, isFull: isFull, changes, store, into: &outputs.events) }
             let event = isFull ? scratch.fullEvents[change] : scratch.plainEvents[change]
             scratch.marks.append(.init(main: changes.changes[change].revision.main, offset: Int(event.offset)))
             set.end = Int(event.offset) + event.count
         }
         return set
+    }
+
+    /// Leaves revisions out if the events that are not encoded yet do not fit into the memory. The events of one revision stay together, so the set
+    /// becomes empty if its first revision does not fit.
+    @inline(never)
+    private mutating func shorten(_ set: inout EventSet, encoded: Int, isFull: Bool, _ changes: borrowing ChangeSet, _ store: borrowing Store) {
+        if limits.freeMemory.fitsResponse(eventBytes(encoded..<set.count, isFull: isFull, changes, store)) { return }
+        let main: Int64 = changes.changes[Int(scratch.chosen[encoded])].revision.main
+        var (start, end): (Int, Int) = (encoded, encoded)
+        while start > 0, changes.changes[Int(scratch.chosen[start - 1])].revision.main == main { start -= 1 }
+        while end < set.count, changes.changes[Int(scratch.chosen[end])].revision.main == main { end += 1 }
+        let keepsRevision: Bool = start == 0 && limits.freeMemory.fitsResponse(eventBytes(encoded..<end, isFull: isFull, changes, store))
+        let kept: Int = keepsRevision ? end : start
+        guard kept < set.count else { return }
+        set.omittedFrom = changes.changes[Int(scratch.chosen[kept])].revision.main
+        set.count = kept
+        guard kept < encoded else { return }
+        set.end = scratch.marks[set.firstMark + kept].offset
+        scratch.marks.removeLast(encoded - kept)
+    }
+
+    /// The approximate size of the events at these places of `scratch.chosen`.
+    private func eventBytes(_ places: Range<Int>, isFull: Bool, _ changes: borrowing ChangeSet, _ store: borrowing Store) -> Int {
+        var bytes: Int = 0
+        for place in places {
+            let change: ChangeSet.Change = changes.changes[Int(scratch.chosen[place])]
+            bytes += change.kv.count + 16
+            if isFull, let previous = previousRevision(of: change, in: changes, store) { bytes += store.backend.rowLength(at: previous) ?? 0 }
+        }
+        return bytes
     }
 
     /// Sends a watcher the events of `set` from mark `first` on. They are in one response, unless the watcher accepts fragments.
@@ -146,14 +184,15 @@ extension WatchHub {
     /// The live row at the revision before the change. Nil if there was none or if it was compacted.
     @_lifetime(borrow store)
     private func previousRow(of change: ChangeSet.Change, in changes: borrowing ChangeSet, _ store: borrowing Store) -> RawSpan? {
-        guard !Self.isPreviousCompacted(change, store) else { return nil }
-        var previous = change.previous
-        if Self.needsLookUp(change) {
-            previous = store.revision(of: changes.bytes.span.subscripted(change.key), at: change.revision.main - 1)
-        }
-        guard let previous else { return nil }
+        guard let previous = previousRevision(of: change, in: changes, store) else { return nil }
         // Without it the event would say that the key is new. But the backend's fault ends the member before the event leaves.
         return try? store.rowBytes(previous)
+    }
+
+    private func previousRevision(of change: ChangeSet.Change, in changes: borrowing ChangeSet, _ store: borrowing Store) -> Revision? {
+        guard !Self.isPreviousCompacted(change, store) else { return nil }
+        guard Self.needsLookUp(change) else { return change.previous }
+        return store.revision(of: changes.bytes.span.subscripted(change.key), at: change.revision.main - 1)
     }
 
     /// Marks a change from the history whose previous row is looked up only if a watcher needs it.

@@ -52,7 +52,8 @@ extension WatchHub {
                     sets[variant] = makeSet(selector, variant: variant, changes, store, into: &outputs)
                 }
                 let set = sets[variant]
-                if !set.isMade || set.lacksPrevious || (set.count > 0 && streams[Int(record.stream)].isBlocked) {
+                let isIncomplete: Bool = !set.isMade || set.lacksPrevious || set.omittedFrom != nil
+                if isIncomplete || (set.count > 0 && streams[Int(record.stream)].isBlocked) {
                     leaveLive(watcher, next: first)
                 } else if set.count > 0 {
                     let revision = scratch.marks[set.firstMark + set.count - 1].main

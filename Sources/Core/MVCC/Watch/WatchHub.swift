@@ -43,6 +43,8 @@ package struct WatchHub: ~Copyable {
     var scratch = WatchScratch()
     /// The rows of a catch-up slice.
     var history = ChangeSet()
+    /// The last revision whose events did not fit into the memory. The owner takes it, and logs it.
+    package var oversizedRevision: Int64?
     /// The slice that a reader has.
     var reading: (slice: HistorySlice, hasReturned: Bool)?
 

@@ -18,6 +18,8 @@ package struct WatchLimits: Sendable {
     package var revisionsAtOnce: Int = 32
     /// Bytes of events that one call may encode, while other requests wait. The remaining watchers get their events from the history.
     package var eventBytesPerCall = 8 << 20
+    /// Decides whether a longer response is made in one piece.
+    package var freeMemory: FreeMemory = .init()
 
     package init() {}
 

@@ -19,6 +19,9 @@ struct WatchScratch {
     var candidates: [UInt32] = []
     var servedStreams: [UInt32] = []
 
+    /// After a delivery of more changes, the memory is freed.
+    private static var keptChangesMax: Int { 1 << 14 }
+
     struct Match {
         var change: UInt32
         var next: UInt32
@@ -38,6 +41,8 @@ struct WatchScratch {
         var end = 0
         /// An event lacks its previous value, because a compaction has taken that.
         var lacksPrevious = false
+        /// The events from this revision on are left out, because they do not fit into the memory.
+        var omittedFrom: Int64?
     }
 
     mutating func beginDelivery(changes: Int) {
@@ -46,6 +51,10 @@ struct WatchScratch {
     }
 
     mutating func endDelivery() {
+        guard plainEvents.count <= Self.keptChangesMax else {
+            (touched, matches, plainEvents, fullEvents, chosen, marks) = ([], [], [], [], [], [])
+            return
+        }
         touched.removeAll(keepingCapacity: true)
         matches.removeAll(keepingCapacity: true)
         plainEvents.removeAll(keepingCapacity: true)

@@ -64,6 +64,10 @@ package struct ReplicaConfiguration: Sendable {
     package var messageBytesMax = 1 << 20
     /// Messages to one follower that may be unanswered.
     package var inflightMessagesMax = 512
+    /// Bytes of entries in those messages.
+    package var inflightBytesMax: Int = .max
+    /// Bytes of entries that one turn applies. Their changes stay in memory until the turn ends.
+    package var appliedBytesMax: Int = 64 << 20
     /// Bytes of proposals that may wait to be committed.
     package var uncommittedBytesMax = 1 << 28
     /// Rounds of linearizable reads that may wait for a leader or for its answer.
@@ -169,6 +173,8 @@ package struct ReplicaConfiguration: Sendable {
     /// Measures what requests cost. Nothing that the replica decides may depend on it. Nil: it is not measured.
     package var stopwatch: (@Sendable () -> Instant)?
 
+    package var freeMemory: FreeMemory = .init()
+
     package var autoCompaction = AutoCompaction.off
     /// This member signs the tokens that it gives out (`--auth-token jwt,…`). Otherwise they are made from the log.
     package var signsTokens = false
@@ -180,9 +186,12 @@ package struct ReplicaConfiguration: Sendable {
     package init() {}
 
     var raft: RaftConfiguration {
-        RaftConfiguration(
+        var raft = RaftConfiguration(
             id: memberID, electionTicks: electionTicks, preVote: preVote, messageBytesMax: messageBytesMax,
             inflightMessagesMax: inflightMessagesMax, uncommittedBytesMax: uncommittedBytesMax, readsPendingMax: readRoundsMax)
+        raft.inflightBytesMax = inflightBytesMax
+        raft.appliedBytesMax = appliedBytesMax
+        return raft
     }
 
     package var electionTimeout: Interval { tick.scaled(by: Int64(electionTicks)) }

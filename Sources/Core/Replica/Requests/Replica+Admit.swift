@@ -43,7 +43,7 @@ extension Replica {
                 case .leaseKeepAlive, .leaseTimeToLive: try admitLeaseCall(request, batch, into: &effects)
                 case .leaseLeases:
                     let waiting = WaitingRequest(request, of: batch)
-                    if !waitsForTurn(waiting) { try answer(waiting, responses) }
+                    if !waitsForTurn(waiting, isLong: true) { try answer(waiting, responses) }
                 case .watch:
                     let isAllowed = try watch(request, batch, responses)
                     responses.audit?.end(request.ticket, code: isAllowed ? 0 : GRPCError.permissionDenied.code)
@@ -156,6 +156,7 @@ extension Replica {
         let delete: Etcdserverpb.DeleteRangeRequest.View
         do throws(WireError) { delete = try .init(decoding: message) } catch { throw .malformed(error) }
         do throws(StoreError) { try RequestValidation.check(delete) } catch { throw CallError(error) }
+        if try waitsForMemory(bytes: state.store.deletionBytes(delete, in: message), request, batch) { return }
         try proposeWrite(message, field: RequestField.deleteRange, request, batch)
     }
 
@@ -203,6 +204,7 @@ extension Replica {
             guard batch.isAtBarrier else { return postpone(request, batch) }
             throw failure
         }
+        if isPermitted, try waitsForMemory(bytes: state.store.deletionBytes(state.plan, in: message), request, batch) { return }
         if try checkQuotaOrProposeClaim(request, batch) { return }
         if quotas.concerns(state.plan, in: message) { return try proposeWithinQuotas(txn: request, batch) }
         try proposeWrite(message, field: RequestField.txn, request, batch)

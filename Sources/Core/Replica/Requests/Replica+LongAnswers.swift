@@ -64,8 +64,9 @@ extension Replica {
     }
 
     /// Whether the request has to wait until its client's turn comes: it can only be served as a whole, and this turn is long already.
-    mutating func waitsForTurn(_ request: WaitingRequest) -> Bool {
-        guard turn.isSpent else { return false }
+    /// `isLong`: its answer may be long, so it also waits while the client loops have yet to take other answers.
+    mutating func waitsForTurn(_ request: WaitingRequest, isLong: Bool = false) -> Bool {
+        guard turn.isSpent || isLong && isBacklogged else { return false }
         let request = request.alone()
         longAnswers.add(
             LongAnswer(

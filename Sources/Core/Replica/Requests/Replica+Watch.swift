@@ -24,6 +24,7 @@ struct WatchDelivery: ~Copyable {
         limits.sliceWatchers = configuration.watchersPerSlice
         limits.revisionsAtOnce = configuration.watchRevisionsAtOnce
         limits.eventBytesPerCall = configuration.eventBytesPerTurn
+        limits.freeMemory = configuration.freeMemory
         hub = WatchHub(revision: revision, stamp: stamp, limits: limits, seed: seed)
     }
 
@@ -197,6 +198,10 @@ extension Replica {
         }
         if watches.hub.hasWork, !isBacklogged, let slice = watches.hub.catchUp(store: state.store, into: &watches.outputs) {
             effects.reads.append(ReadWork(task: .history(slice)))
+        }
+        if let revision = watches.hub.oversizedRevision.take() {
+            let shortage: String = configuration.freeMemory.shortageText
+            effects.warnings.append("cancelled watches, because their events of revision \(revision) do not fit into the memory; \(shortage)")
         }
         watches.hub.tick(now, into: &watches.outputs)
         if !watches.outputs.isEmpty { sendWatchResponses(into: &effects) }

@@ -18,6 +18,8 @@ package enum CallError: Error, Equatable, Sendable {
     case tooLargeToSend(Int)
     /// A transaction exceeds what it may read (`Store+TxnCost`). It was not proposed.
     case transactionTooCostly
+    /// A range deletion needs about so much memory, which is not free. It was not proposed.
+    case noMemoryForDeletion(bytes: Int, shortage: String)
     /// The request was applied, but the member has no room for its answer.
     case answerTooLarge
     /// Its time ran out before there was a leader. This is Go's own error, which etcd passes on.
@@ -97,7 +99,7 @@ package enum CallError: Error, Equatable, Sendable {
         switch self {
         case .grpc(let error): error.code
         case .malformed, .nameIsNoText: 13
-        case .tooLargeToSend, .transactionTooCostly, .answerTooLarge: 8
+        case .tooLargeToSend, .transactionTooCostly, .noMemoryForDeletion, .answerTooLarge: 8
         case .deadlineExceeded: 4
         case .databaseLost, .notCaughtUp, .diskStalled, .otherOrigin, .dataContested, .authenticationPending, .shutOut, .fenced, .watchesRevoked:
             GRPCError.stopped.code
@@ -119,6 +121,9 @@ package enum CallError: Error, Equatable, Sendable {
         case .nameIsNoText: "grpc: error unmarshalling request: string field contains invalid UTF-8"
         case .tooLargeToSend(let size): "grpc: trying to send message larger than max (\(size) vs. \(Int32.max))"
         case .transactionTooCostly: "etcdserver: the transaction reads too much; nothing was changed"
+        case .noMemoryForDeletion(let bytes, let shortage):
+            "etcdserver: no memory for this deletion, which needs about \(1 + bytes >> 20) MiB; "
+                + "nothing was changed: delete fewer keys at once; \(shortage)"
         case .answerTooLarge: "etcdserver: the changes were made, but the answer is too large"
         case .deadlineExceeded: "context deadline exceeded"
         case .databaseLost: Etcdserverpb.StatusResponse.databaseLost

@@ -98,6 +98,11 @@ package struct Backend: ~Copyable {
         openOperations &+= 1
     }
 
+    /// Makes room for so many more rows at once, if the open batch would have to grow anyway.
+    package mutating func reserve(rows: Int) {
+        if rows > openRows.count { openRows.reserveCapacity(openRows.count + rows) }
+    }
+
     /// Stores a value. Requires a bucket other than `key` and a key that is not empty.
     package mutating func put(_ bucket: Bucket, key: RawSpan, value: RawSpan) {
         put(bucket, key: key.array, value: value.array)
@@ -155,7 +160,7 @@ package struct Backend: ~Copyable {
             put(.meta, key: MetaKey.term.bytes, value: Self.bytes(appliedTerm.rawValue))
             sealedIndex = appliedIndex
         }
-        let expected = openRows.count
+        let expected = min(openRows.count, 1 << 16)
         expectedBytes = min(openBytes.count + openBytes.count / 8, 8 << 20)
         let batch = CommitBatch(
             id: CommitBatch.ID(rawValue: nextID), appliedIndex: appliedIndex, appliedTerm: appliedTerm, operations: operations,

@@ -10,12 +10,15 @@ extension ReplicaConfiguration {
         // Reads wait for room instead (`AnswerBacklog`): nobody is refused for what others have left unread.
         answerBytesMax = .max
         answerBytesPerTurn = min(memory.bytes / 64, 128 << 20)
+        freeMemory = MemoryBudget(memory, messageBytes: maxRequestBytes).freeMemory
         guard !memory.isAmple else { return }
         let requests = 4 * maxRequestBytes
         logBytesMax = memory.bound(logBytesMax, part: 16, atLeast: requests)
         catchUpBytes = memory.bound(catchUpBytes, part: 16, atLeast: requests)
         catchUpBytesMax = memory.bound(catchUpBytesMax, part: 4, atLeast: requests)
-        uncommittedBytesMax = memory.bound(uncommittedBytesMax, part: 8, atLeast: requests)
+        uncommittedBytesMax = memory.bound(uncommittedBytesMax, part: 8, atLeast: 2 * requests)
+        inflightBytesMax = memory.bound(inflightBytesMax, part: 16, atLeast: 2 * maxRequestBytes)
+        appliedBytesMax = memory.bound(appliedBytesMax, part: 32)
         answerBytesInMaking = memory.bound(answerBytesInMaking, part: 32)
         answerBytesAtOnce = memory.bound(answerBytesAtOnce, part: 512, atLeast: 256 << 10)
         answerPartBytes = memory.bound(answerPartBytes, part: 1024, atLeast: 128 << 10)

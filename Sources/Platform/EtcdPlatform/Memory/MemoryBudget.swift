@@ -1,3 +1,5 @@
+import EtcdBase
+
 /// The thresholds at which a service slows its clients down, disconnects them, and rejects writes (docs/reference/resources.md).
 ///
 /// They apply to the memory that the whole process really uses, so that it does not matter which kind of load takes it.
@@ -23,4 +25,22 @@ package struct MemoryBudget: Sendable {
     package var fullBytes: Int { limit.bytes - max(limit.bytes / 8, min(limit.bytes / 4, 16 << 20)) }
     /// This many connections are accepted however much memory is in use.
     package var guaranteedConnections: Int { max(64, guaranteedBytes / (24 << 10)) }
+
+    /// For the operations that a member cannot split.
+    package var freeMemory: FreeMemory {
+        var free = FreeMemory()
+        // The kernel cannot reclaim the code that is running, or the pages that are being written.
+        free.fitsWork = { fits($0, below: limit.bytes - max(limit.bytes / 32, 6 << 20)) }
+        free.fitsResponse = { $0 <= guaranteedBytes || fits($0, below: disconnectionBytes) }
+        free.shortageText = limit.shortageText
+        return free
+    }
+
+    private func fits(_ bytes: Int, below bound: Int) -> Bool {
+        guard bytes <= bound else { return false }
+        var isFree: Bool { (measure()?.totalBytes ?? 0) + bytes <= bound }
+        if isFree { return true }
+        MemoryReturn.now()
+        return isFree
+    }
 }

@@ -13,8 +13,7 @@ package struct SpaceNotes {
 
 /// The space quota (limits.tsv, "quota"), and who has raised the alarms.
 extension ReplicatedState {
-    /// Whether a write that adds about `cost` bytes stays within the quota. The file may grow to twice the quota: large values leave gaps that
-    /// only small ones can fill. A learner stores every write anyway, and so leaves the decision to the voters.
+    /// Whether a write that adds about `cost` bytes may be made. A learner stores every write anyway, and so leaves the decision to the voters.
     package func fits(_ cost: Int64) -> Bool { !isDiskLow && (isLearner || fitsQuota(cost)) }
 
     /// The same for a put. It is `mutating` only so that the caller does not copy the state.
@@ -26,24 +25,21 @@ extension ReplicatedState {
         return cost > 0 && (!alarms.isEmpty || !fits(cost)) ? cost : nil
     }
 
-    package func fitsQuota(_ cost: Int64) -> Bool {
-        let quota = configuration.quotaBytes
-        // A burst of writes can take the file past a small quota's limit sooner than the member can shrink it.
-        let grace: Int64 = configuration.defragmentsByItself ? 64 << 20 : 0
-        return quota <= 0 || (store.backend.dataBytes + cost < quota && fitsFile(cost - grace))
+    package func fitsQuota(_ cost: Int64) -> Bool { quotaUse.fitsQuota(cost) }
+
+    @inline(__always)
+    package var quotaUse: QuotaUse {
+        QuotaUse(
+            quotaBytes: configuration.quotaBytes, dataBytes: store.backend.dataBytes, fileBytes: store.backend.sizeBytes,
+            bytesInUse: store.backend.sizeInUseBytes, defragmentsByItself: configuration.defragmentsByItself)
     }
-
-    /// Requires a quota.
-    package func fitsFile(_ cost: Int64) -> Bool { (store.backend.sizeBytes + cost) / 2 < max(configuration.quotaBytes, Self.smallFileBytes) }
-
-    /// No gaps matter in a file of this size.
-    private static let smallFileBytes: Int64 = 1 << 20
 
     /// `--auto-compaction-retention` has given up the history before this revision. Nil: all of that is compacted.
     package var expiredRevision: Int64? {
-        let revision =
-            if case .revision(let count) = configuration.autoCompaction { store.currentRevision - count } else { space.revisionOfPeriodAgo }
-        return revision > max(1, store.compactRevision) ? revision : nil
+        let (current, compacted, ofPeriodAgo): (Int64, Int64, Int64) = (store.currentRevision, store.compactRevision, space.revisionOfPeriodAgo)
+        let retention: AutoCompaction = configuration.autoCompaction
+        let revision = if case .revision(let count) = retention { current - count } else { ofPeriodAgo }
+        return revision > max(1, compacted) ? revision : nil
     }
 
     /// A compaction that is allowed, or under way, may bring the data below the quota.
@@ -58,9 +54,10 @@ extension ReplicatedState {
     /// The raised alarms that wait for an operator: those whose entry has no `MemberNote.raisedByMember`. While any alarm is raised, the database
     /// has a row for them, with the member's id in 8 bytes and the kind in 4 for each, big-endian.
     package var heldAlarms: [Alarms.Alarm] {
-        guard !alarms.isEmpty, let row = store.backend.value(.meta, key: MetaKey.heldAlarms.bytes) else { return [] }
+        let raised: Alarms = alarms
+        guard !raised.isEmpty, let row = store.backend.value(.meta, key: MetaKey.heldAlarms.bytes) else { return [] }
         let rows = stride(from: 0, to: row.count - 11, by: 12).map { Array(row[$0..<$0 + 12]) }
-        return alarms.all().filter { rows.contains($0.heldRow) }
+        return raised.all().filter { rows.contains($0.heldRow) }
     }
 
     mutating func setHeldAlarms(_ held: [Alarms.Alarm]) {

@@ -149,6 +149,7 @@ extension ReplicatedState {
     /// Members before 3.5 put the password itself into the log. All members must make the same hash of it: the salt is the entry's place,
     /// which no other hash has, and the cost is etcd's default, whatever this member's setting is.
     private func storedPassword(_ password: String, _ hashed: String) throws(CallError) -> [UInt8] {
+        let (clusterID, index): (ClusterID, LogIndex) = (configuration.clusterID, applied.next)
         guard !password.isEmpty, hashed.isEmpty else {
             // Members of all kinds must accept the same texts: those with padding, in the alphabet that is not for URLs.
             let text = hashed.utf8.filter { $0 != 0x0A && $0 != 0x0D }
@@ -158,8 +159,8 @@ extension ReplicatedState {
             return hash
         }
         var salt = ByteBuffer(capacity: PasswordHash.saltByteCount)
-        salt.append(bigEndian: configuration.clusterID.rawValue)
-        salt.append(bigEndian: applied.next.rawValue)
+        salt.append(bigEndian: clusterID.rawValue)
+        salt.append(bigEndian: index.rawValue)
         do throws(PasswordError) {
             return try PasswordHash.make(Array(password.utf8), cost: 10, salt: salt.span.array)
         } catch {

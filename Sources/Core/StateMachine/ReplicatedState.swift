@@ -247,8 +247,9 @@ package struct ReplicatedState: ~Copyable {
     /// Why the change may have no effect; nil if it may. Every member must decide alike, in a replay too: entries that the database
     /// holds already are checked against the membership as it was then.
     package func refusal(of change: LoggedChange, at index: LogIndex) -> MembershipError? {
-        if isReplayed(index) { return Self.refusal(ofReplayed: change, then: replayedMembership, now: membership) }
-        return Self.refusal(ofNew: change, membership, maxLearners: configuration.maxLearners)
+        let (present, earlier, maxLearners): (Membership, Membership?, Int) = (membership, replayedMembership, configuration.maxLearners)
+        if isReplayed(index) { return Self.refusal(ofReplayed: change, then: earlier, now: present) }
+        return Self.refusal(ofNew: change, present, maxLearners: maxLearners)
     }
 
     private static func refusal(ofNew change: LoggedChange, _ membership: Membership, maxLearners: Int) -> MembershipError? {
@@ -347,7 +348,8 @@ package struct ReplicatedState: ~Copyable {
 
     /// The next of the changes of which a takeover consists, against the membership as it was at that entry.
     func nextChange(for takeover: Sitepb.Takeover, at index: LogIndex) -> LoggedChange? {
-        (isReplayed(index) ? replayedMembership : membership)?.nextChange(for: takeover)
+        let (present, earlier): (Membership, Membership?) = (membership, replayedMembership)
+        return (isReplayed(index) ? earlier : present)?.nextChange(for: takeover)
     }
 
     /// A version that this member's release cannot serve has no effect. No leader sets one, since it asks all members for theirs; an entry that does so all

@@ -94,16 +94,18 @@ struct LeaseLeadership {
 
     /// This member leads, and has applied the first entry of its term. `previous`: the term before, and its leader.
     mutating func takeOver(_ lessor: inout Lessor, after previous: Term, from leader: MemberID, _ raft: borrowing RaftNode, now: Instant) {
+        let (term, lastFencedTerm, byTransfer): (Term, Term, Bool) = (raft.term, raft.lastFencedTerm, raft.campaignedByTransfer)
+        let isOnlyVoter: Bool = raft.isOnlyVoter
         precondition(raft.isLeader && !lessor.isPrimary, "a leader takes the leases over once")
-        let wasConfirmed = previous != .zero && (previous == raft.lastFencedTerm || previous == ledTerm)
+        let wasConfirmed = previous != .zero && (previous == lastFencedTerm || previous == ledTerm)
         let least = wasConfirmed ? tick : electionTimeout
         // A leader that has handed over knows that it no longer leads.
-        let isOver = raft.isOnlyVoter || raft.campaignedByTransfer && !wasConfirmed
+        let isOver = isOnlyVoter || byTransfer && !wasConfirmed
         let renewsFor = isOver ? .zero : formerLeaderRenewsUntil.map { $0 - now } ?? .zero
         lessor.promote(extension: max(least, renewsFor), spreads: !wasConfirmed, now: now)
         reset()
-        ledTerm = raft.term
-        guard raft.campaignedByTransfer, previous != .zero, previous == raft.lastFencedTerm, lessor.count > 0 else { return }
+        ledTerm = term
+        guard byTransfer, previous != .zero, previous == lastFencedTerm, lessor.count > 0 else { return }
         inheritance = Inheritance(from: leader, term: previous, givesUpAt: now + electionTimeout, asksAt: now)
     }
 

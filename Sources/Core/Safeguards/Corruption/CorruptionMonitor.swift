@@ -154,22 +154,23 @@ package struct CorruptionMonitor {
     // MARK: The beginning
 
     private mutating func begin(_ raft: borrowing RaftNode, _ store: borrowing Store, _ facts: Facts, now: Instant) -> Step? {
+        let (term, isLeader): (Term, Bool) = (raft.term, raft.isLeader)
         guard underWay == nil else { return nil }
-        if isInitialDue { return nextInitial <= now ? begin(.initial, raft.term, store) : nil }
+        if isInitialDue { return nextInitial <= now ? begin(.initial, term, store) : nil }
         if nextPeriodic <= now, let interval = configuration.corruptCheckInterval {
             nextPeriodic = now + interval
-            return raft.isLeader ? begin(.periodic, raft.term, store) : nil
+            return isLeader ? begin(.periodic, term, store) : nil
         }
         if nextCompaction <= now, let interval = configuration.compactHashCheckInterval {
             nextCompaction = now + interval
-            guard raft.isLeader else { return nil }
+            guard isLeader else { return nil }
             candidates = store.rememberedHashes
                 .filter { $0.revision > checkedRevision && !incomparable.contains($0.revision) }.ordered { $0.revision > $1.revision }
             return compareNextCompaction(raft, facts.membership)
         }
-        guard raft.isLeader, nextRecheck <= now, facts.isCurrent, !facts.corruptionsFound.isEmpty else { return nil }
+        guard isLeader, nextRecheck <= now, facts.isCurrent, !facts.corruptionsFound.isEmpty else { return nil }
         recheckLater(now: now)
-        return begin(.recheck, raft.term, store)
+        return begin(.recheck, term, store)
     }
 
     private mutating func begin(_ kind: Kind, _ term: Term, _ store: borrowing Store) -> Step? {

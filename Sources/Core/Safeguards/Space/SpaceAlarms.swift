@@ -35,26 +35,27 @@ struct SpaceAlarms {
     }
 
     /// More than the refused writes take, so that the alarm does not come and go with each one. If none is known, they may have had the largest size.
-    func roomToDisarm(_ state: borrowing ReplicatedState) -> Int64 {
-        let quota = state.configuration.quotaBytes
+    func roomToDisarm(quota: Int64) -> Int64 {
         guard quota > 0 else { return 0 }
         let most: Int64 = min(quota / 2, max(quota / 20, 2 * Int64(configuration.maxRequestBytes)))
         return refusedBytes.map { min(most, quota / 20 + $0) } ?? most
     }
 
+    func hasRoomToDisarm(_ use: QuotaUse) -> Bool { use.fitsQuota(roomToDisarm(quota: use.quotaBytes)) }
+
     /// With every tick at which the state is current.
-    mutating func endAlarmsWithoutCause(_ raft: borrowing RaftNode, _ state: borrowing ReplicatedState, now: Instant) {
-        guard !state.alarms.isEmpty, proposals.proposedUntil <= now else { return }
-        let held: [Alarms.Alarm] = state.heldAlarms
-        let membership: Membership = state.membership
+    mutating func endAlarmsWithoutCause(_ raft: borrowing RaftNode, _ facts: SpaceFacts, now: Instant) {
+        guard !facts.alarms.isEmpty, proposals.proposedUntil <= now else { return }
+        let held: [Alarms.Alarm] = facts.heldAlarms
+        let membership: Membership = facts.membership
         // Writes are refused anyway under CORRUPT. And when the last alarm of one kind ends, etcd 3.5 forgets the other kind too.
-        if state.alarms.isRaised(Alarms.corrupt) {
-            let ended: [Alarms.Alarm] = state.alarms.all(kind: Alarms.corrupt).filter { isOfFormerMember($0, raft, membership, held: held) }
-            return proposals.endCorruption(ended, of: state.alarms, held: held, now: now)
+        if facts.alarms.isRaised(Alarms.corrupt) {
+            let ended: [Alarms.Alarm] = facts.alarms.all(kind: Alarms.corrupt).filter { isOfFormerMember($0, raft, membership, held: held) }
+            return proposals.endCorruption(ended, of: facts.alarms, held: held, now: now)
         }
         guard configuration.disarmsSpaceAlarm else { return }
-        let hasRoom: Bool = !raft.report.isDiskLow && state.fitsQuota(roomToDisarm(state))
-        let ended: [Alarms.Alarm] = state.alarms.all(kind: Alarms.noSpace).filter {
+        let hasRoom: Bool = !raft.report.isDiskLow && hasRoomToDisarm(facts.use)
+        let ended: [Alarms.Alarm] = facts.alarms.all(kind: Alarms.noSpace).filter {
             isOfFormerMember($0, raft, membership, held: held) || !held.contains($0) && hasRoom && speaks(for: $0.member, raft)
         }
         proposals.propose(.deactivate, ended, now: now)
@@ -77,25 +78,25 @@ struct SpaceAlarms {
 
     /// The alarm stops the writes of all members, so a disk that is nearly full raises it only when the voters that have room are no quorum.
     /// Otherwise the member goes on until its disk is full, and then ends.
-    mutating func watchDisks(_ raft: borrowing RaftNode, _ state: borrowing ReplicatedState, now: Instant) {
+    mutating func watchDisks(_ raft: borrowing RaftNode, _ facts: SpaceFacts, now: Instant) {
         let isLow = raft.report.isDiskLow
         guard raft.isLeader, isLow || raft.hasFollowerLowOnDisk, !raft.isOnlyVoter, proposals.proposedUntil <= now else { return }
         let voters = raft.memberStatuses.filter { !$0.isLearner }
-        let low = voters.filter { $0.id == state.configuration.memberID ? isLow : $0.report.isDiskLow }.map(\.id)
+        let low = voters.filter { $0.id == facts.memberID ? isLow : $0.report.isDiskLow }.map(\.id)
         let silent = voters.filter { $0.silentTicks > configuration.electionTicks }.map(\.id)
-        let raised = Set(state.alarms.all(kind: Alarms.noSpace).map(\.member))
-        if !state.membership.hasQuorum(without: low + silent) {
+        let raised = Set(facts.alarms.all(kind: Alarms.noSpace).map(\.member))
+        if !facts.membership.hasQuorum(without: low + silent) {
             if let member = low.first(where: { !raised.contains($0) }) {
                 proposals.propose(.activate, [Alarms.Alarm(member: member, kind: Alarms.noSpace)], now: now)
             }
             return
         }
-        guard configuration.disarmsSpaceAlarm, state.fitsQuota(roomToDisarm(state)), !state.alarms.isRaised(Alarms.corrupt) else { return }
-        let held = state.heldAlarms.map(\.member)
+        guard configuration.disarmsSpaceAlarm, hasRoomToDisarm(facts.use), !facts.alarms.isRaised(Alarms.corrupt) else { return }
+        let held = facts.heldAlarms.map(\.member)
         guard let member = low.first(where: { raised.contains($0) && !held.contains($0) }) else { return }
         // A new leader has yet to get their reports.
-        let unknown = voters.filter { $0.id != state.configuration.memberID && $0.confirmedMatch == .zero }.map(\.id)
-        if state.membership.hasQuorum(without: low + silent + unknown) {
+        let unknown = voters.filter { $0.id != facts.memberID && $0.confirmedMatch == .zero }.map(\.id)
+        if facts.membership.hasQuorum(without: low + silent + unknown) {
             proposals.propose(.deactivate, [Alarms.Alarm(member: member, kind: Alarms.noSpace)], now: now)
         }
     }

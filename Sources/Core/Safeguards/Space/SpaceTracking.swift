@@ -42,17 +42,30 @@ package struct SpaceTracking<Write> {
     package mutating func tick(
         _ raft: borrowing RaftNode, _ state: borrowing ReplicatedState, isCurrent: Bool, mayDefragment: Bool, now: Instant
     ) -> SpaceWork {
+        let facts = SpaceFacts(state, now: now)
+        let isFull: Bool = reviewRefusals(facts, now: now)
+        var work: SpaceWork = makeRoom(raft, facts, isFull: isFull, isCurrent: isCurrent, mayDefragment: mayDefragment, now: now)
+        work.warning = report.advance(isFull: isFull, in: state.store, quotaBytes: facts.use.quotaBytes, now: now)
+        return work
+    }
+
+    /// Returns true if the space alarm is raised, and the data is still too large to end it.
+    private mutating func reviewRefusals(_ facts: SpaceFacts, now: Instant) -> Bool {
+        if facts.alarms.isRaised(Alarms.noSpace) { return !alarms.hasRoomToDisarm(facts.use) }
+        alarms.forgetRefusals(now: now)
+        return false
+    }
+
+    private mutating func makeRoom(
+        _ raft: borrowing RaftNode, _ facts: SpaceFacts, isFull: Bool, isCurrent: Bool, mayDefragment: Bool, now: Instant
+    ) -> SpaceWork {
         var work = SpaceWork()
-        let quotaBytes: Int64 = state.configuration.quotaBytes
+        let quotaBytes: Int64 = facts.use.quotaBytes
         let isDiskLow: Bool = raft.report.isDiskLow
-        let isAlarmed: Bool = state.alarms.isRaised(Alarms.noSpace)
-        if !isAlarmed { alarms.forgetRefusals(now: now) }
-        let isFull: Bool = isAlarmed && !state.fitsQuota(roomToDisarm(state))
-        let isDue: Bool = early.isDue(dataBytes: state.store.backend.dataBytes, quotaBytes: quotaBytes, isShort: isFull || isDiskLow, now: now)
-        if isDue, isCurrent { work.compaction = takeCompaction(state, now: now) }
-        if isCurrent { alarms.endAlarmsWithoutCause(raft, state, now: now) }
-        work.defragments = shrinksFile(state, isReady: isCurrent && mayDefragment, isDiskLow: isDiskLow, now: now)
-        work.warning = report.advance(isFull: isFull, in: state.store, quotaBytes: quotaBytes, now: now)
+        let isDue: Bool = early.isDue(dataBytes: facts.use.dataBytes, quotaBytes: quotaBytes, isShort: isFull || isDiskLow, now: now)
+        if isDue, isCurrent { work.compaction = takeCompaction(facts, now: now) }
+        if isCurrent { alarms.endAlarmsWithoutCause(raft, facts, now: now) }
+        work.defragments = shrinksFile(facts, isReady: isCurrent && mayDefragment, isDiskLow: isDiskLow, now: now)
         return work
     }
 
@@ -80,11 +93,12 @@ package struct SpaceTracking<Write> {
 
     /// A write waits until this member has compacted for it. It waits for a further compaction only if other writes have taken the room meanwhile.
     package func mayWaitForRoom(_ state: borrowing ReplicatedState, now: Instant) -> Bool {
-        guard state.alarms.isEmpty, state.mayGainRoom else { return false }
-        guard let since = writes.retriedSince, let proposedAt = early.proposedAt, proposedAt >= since, !isCompacting(state, now: now) else {
+        let facts = SpaceFacts(state, now: now)
+        guard facts.alarms.isEmpty, facts.mayGainRoom else { return false }
+        guard let since = writes.retriedSince, let proposedAt = early.proposedAt, proposedAt >= since, !isCompacting(facts, now: now) else {
             return true
         }
-        return state.fitsQuota(roomToDisarm(state) - Int64(clamping: state.counted.putBytes - early.putBytesBefore))
+        return facts.use.fitsQuota(alarms.roomToDisarm(quota: facts.use.quotaBytes) - Int64(clamping: facts.putBytes - early.putBytesBefore))
     }
 
     /// Keeps a write that `check` has refused, and that `mayWaitForRoom`. False if too many wait.
@@ -95,7 +109,8 @@ package struct SpaceTracking<Write> {
 
     /// True: the compaction is over or has made room, and `nextRetry` has to be called until it returns nil.
     package mutating func beginRetries(_ state: borrowing ReplicatedState, now: Instant) -> Bool {
-        guard !isCompacting(state, now: now) || state.fitsQuota(roomToDisarm(state)) else { return false }
+        let facts = SpaceFacts(state, now: now)
+        guard !isCompacting(facts, now: now) || alarms.hasRoomToDisarm(facts.use) else { return false }
         writes.beginRetries(now: now)
         return true
     }
@@ -105,15 +120,19 @@ package struct SpaceTracking<Write> {
 
     // MARK: Compaction before refusal
 
-    private func isCompacting(_ state: borrowing ReplicatedState, now: Instant) -> Bool {
-        state.store.isCompacting || early.isOnItsWay(compactRevision: state.store.compactRevision, patience: configuration.patience, now: now)
+    private func isCompacting(_ facts: SpaceFacts, now: Instant) -> Bool {
+        facts.isCompacting || early.isOnItsWay(compactRevision: facts.compactRevision, patience: configuration.patience, now: now)
     }
 
     /// The revision to compact to now. Any member that is short of space does so, since the leader may have a larger quota or be etcd.
     package mutating func takeCompaction(_ state: borrowing ReplicatedState, now: Instant) -> Int64? {
-        guard let revision = state.expiredRevision, !isCompacting(state, now: now), !state.alarms.isRaised(Alarms.corrupt) else { return nil }
-        early.proposed(revision, dataBytes: state.store.backend.dataBytes, now: now)
-        early.putBytesBefore = state.counted.putBytes
+        takeCompaction(SpaceFacts(state, now: now), now: now)
+    }
+
+    private mutating func takeCompaction(_ facts: SpaceFacts, now: Instant) -> Int64? {
+        guard let revision = facts.expiredRevision, !isCompacting(facts, now: now), !facts.alarms.isRaised(Alarms.corrupt) else { return nil }
+        early.proposed(revision, dataBytes: facts.use.dataBytes, now: now)
+        early.putBytesBefore = facts.putBytes
         return revision
     }
 
@@ -135,7 +154,7 @@ package struct SpaceTracking<Write> {
     package mutating func takeProposals() -> [Bytes] { exchange(&alarms.proposals.due, with: []) }
 
     /// The free bytes that the quota must have before the space alarm ends.
-    package func roomToDisarm(_ state: borrowing ReplicatedState) -> Int64 { alarms.roomToDisarm(state) }
+    package func roomToDisarm(_ state: borrowing ReplicatedState) -> Int64 { alarms.roomToDisarm(quota: state.configuration.quotaBytes) }
 
     /// An entry was applied.
     package mutating func note(_ notices: AppliedRequest.Notices, _ state: borrowing ReplicatedState, now: Instant) {
@@ -145,7 +164,7 @@ package struct SpaceTracking<Write> {
 
     /// To be called in every turn in which this member's disk or a follower's is nearly full. Returns whether this member has to refuse writes.
     package mutating func watchDisks(_ raft: borrowing RaftNode, _ state: borrowing ReplicatedState, now: Instant) -> Bool {
-        alarms.watchDisks(raft, state, now: now)
+        alarms.watchDisks(raft, SpaceFacts(state, now: now), now: now)
         // A leader that is etcd gets no reports, and so leaves the alarm to each voter.
         let decidesAlone: Bool = raft.isOnlyVoter || !state.isLearner && raft.leaderLacksFences
         return raft.report.isDiskLow && (state.alarms.isRaised(Alarms.noSpace) || decidesAlone)
@@ -160,28 +179,29 @@ package struct SpaceTracking<Write> {
 
     // MARK: Defragmentation
 
-    private func needToShrink(_ state: borrowing ReplicatedState, isDiskLow: Bool) -> AutoDefragmenter.Need {
-        let quota: Int64 = state.configuration.quotaBytes
+    private func needToShrink(_ facts: SpaceFacts, isDiskLow: Bool) -> AutoDefragmenter.Need {
+        let quota: Int64 = facts.use.quotaBytes
         return AutoDefragmenter.Need(
-            fileBytes: state.store.backend.sizeBytes, bytesInUse: state.store.backend.sizeInUseBytes, quotaBytes: quota,
-            isInTheWay: quota > 0 && !state.fitsFile(roomToDisarm(state)), isDiskLow: isDiskLow)
+            fileBytes: facts.use.fileBytes, bytesInUse: facts.use.bytesInUse, quotaBytes: quota,
+            isInTheWay: quota > 0 && !facts.use.fitsFile(alarms.roomToDisarm(quota: facts.use.quotaBytes)), isDiskLow: isDiskLow)
     }
 
     /// With every tick. True: the defragmentation is to start.
-    private mutating func shrinksFile(_ state: borrowing ReplicatedState, isReady: Bool, isDiskLow: Bool, now: Instant) -> Bool {
-        guard state.configuration.defragmentsByItself else { return false }
+    private mutating func shrinksFile(_ facts: SpaceFacts, isReady: Bool, isDiskLow: Bool, now: Instant) -> Bool {
+        guard facts.use.defragmentsByItself else { return false }
         // A member's data is left as it is while it may be evidence of damage.
-        let isReady: Bool = isReady && !state.store.isCompacting && !state.alarms.isRaised(Alarms.corrupt)
-        let (me, holder): (MemberID, MemberID?) = (state.configuration.memberID, state.space.turn.holder(now: now))
+        let isReady: Bool = isReady && !facts.isCompacting && !facts.alarms.isRaised(Alarms.corrupt)
+        let (me, holder): (MemberID, MemberID?) = (facts.memberID, facts.turnHolder)
         let step: AutoDefragmenter.Step? = shrinking.step(
-            needToShrink(state, isDiskLow: isDiskLow), isReady: isReady, holder: holder, me: me, now: now)
+            needToShrink(facts, isDiskLow: isDiskLow), isReady: isReady, holder: holder, me: me, now: now)
         if case .tell(let note) = step { alarms.proposals.tell(note, as: me) }
         return step == .start
     }
 
     /// The defragmentation that `tick` has asked for is over.
     package mutating func fileShrunk(_ state: borrowing ReplicatedState, isDiskLow: Bool, now: Instant) {
-        shrinking.finished(hasHelped: needToShrink(state, isDiskLow: isDiskLow) == .none, now: now)
-        alarms.proposals.tell(.endsTurn, as: state.configuration.memberID)
+        let facts = SpaceFacts(state, now: now)
+        shrinking.finished(hasHelped: needToShrink(facts, isDiskLow: isDiskLow) == .none, now: now)
+        alarms.proposals.tell(.endsTurn, as: facts.memberID)
     }
 }

@@ -531,11 +531,10 @@ final class Connection: EventHandler, TimerHandler {
     }
 
     private var nextDeadline: Instant {
-        let limits = server.limits
         var next = Instant.distantFuture
         if let stallDeadline { next = stallDeadline }
         switch state {
-        case .sniffing: next = min(next, acceptedAt + limits.headTimeout + allowance)
+        case .sniffing: next = min(next, acceptedAt + server.limits.headTimeout + allowance)
         case .http1(let session): next = min(next, session.deadline)
         case .http2(let session): next = min(next, session.deadline)
         case .webSocket(let session): next = min(next, session.deadline)

@@ -43,7 +43,7 @@ struct V2History {
     /// Takes events that were read back, ordered by position. What is no gapless part of a ring is left out.
     mutating func restore(_ events: [(position: Int, event: V2Event)]) {
         self = V2History()
-        for (_, event) in events.sorted(by: { $0.event.index < $1.event.index }) where event.index > lastIndex {
+        for (_, event) in events.ordered(by: { $0.event.index < $1.event.index }) where event.index > lastIndex {
             // The ring goes on where it was, so that rows keep their places.
             if count == 0 { front = (events.first { $0.event.index == event.index }?.position ?? 0) % Self.capacity }
             _ = append(event)

@@ -65,7 +65,7 @@ extension AuthStore {
         guard roleName == Self.rootName || roles.position(of: roleName) != nil else { throw .refused(.roleNotFound) }
         guard !users[position].row.roles.contains(where: { Array($0.utf8) == roleName }) else { return }
         users[position].row.roles.append(role)
-        users[position].row.roles.sort { $0.utf8.lexicographicallyPrecedes($1.utf8) }
+        users[position].row.roles = users[position].row.roles.ordered { $0.utf8.lexicographicallyPrecedes($1.utf8) }
         updatePermissions(ofUserAt: position)
         writeUser(name, in: &backend)
         raiseRevision(in: &backend)

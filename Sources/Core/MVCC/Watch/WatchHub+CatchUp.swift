@@ -125,7 +125,7 @@ extension WatchHub {
                 found.insert(ref.latest.main)
             }
         }
-        return found.filter { start <= $0 && $0 <= published }.sorted()
+        return found.filter { start <= $0 && $0 <= published }.ordered()
     }
 
     private mutating func match(_ rows: borrowing ChangeSet) {

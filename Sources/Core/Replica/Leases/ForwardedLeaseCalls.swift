@@ -37,7 +37,7 @@ struct ForwardedLeaseCalls {
     /// Nil if no call waits.
     var nextDeadline: Instant? { waiting.isEmpty ? nil : nextLook }
 
-    var inOrder: [(number: UInt64, call: ForwardedLeaseCall)] { waiting.sorted { $0.key < $1.key }.map { ($0.key, $0.value.call) } }
+    var inOrder: [(number: UInt64, call: ForwardedLeaseCall)] { waiting.ordered { $0.key < $1.key }.map { ($0.key, $0.value.call) } }
 
     func isWithLeader(_ number: UInt64) -> Bool { waiting[number].map { $0.nextTry == nil } ?? false }
 
@@ -121,7 +121,7 @@ struct ForwardedLeaseCalls {
 
     /// Another member leads. The former leader may never answer, and if it does, there is no call of that number any more.
     mutating func askAgain(now: Instant) {
-        for (_, entry) in exchange(&waiting, with: [:]).sorted(by: { $0.key < $1.key }) {
+        for (_, entry) in exchange(&waiting, with: [:]).ordered(by: { $0.key < $1.key }) {
             next += 1
             set(next - 1, entry.call, nextTry: now)
         }

@@ -233,7 +233,7 @@ struct ProposalQueue: ~Copyable {
             if CallOutcomes.id(in: proposal.data.span) != nil { hasTracked = true }
             count += 1
         }
-        if count > 0 { held.sort { $0.deadline < $1.deadline } }
+        if count > 0 { held = held.ordered { $0.deadline < $1.deadline } }
         return (count, left)
     }
 

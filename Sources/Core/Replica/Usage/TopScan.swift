@@ -89,7 +89,7 @@ final class TopScan: UsageScan {
             (row.reads, row.writes, row.readBytes, row.writeBytes) = (counts.reads, counts.writes, counts.readBytes, counts.writeBytes)
             return row
         }
-        let sorted = rows.sorted { first, second in
+        let sorted = rows.ordered { first, second in
             let (mine, theirs) = (first.reads + first.writes, second.reads + second.writes)
             return mine != theirs ? mine > theirs : first.name == second.name ? second.isPrefix : first.name.compare(second.name.rawSpan) < 0
         }

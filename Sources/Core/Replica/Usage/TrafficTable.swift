@@ -54,7 +54,7 @@ struct TrafficTable {
     }
 
     private mutating func makeRoom() {
-        var folding = Folding(counts.map { ($0.key, $0.value) }.sorted { $0.name.text < $1.name.text })
+        var folding = Folding(counts.map { ($0.key, $0.value) }.ordered { $0.name.text < $1.name.text })
         threshold = max(threshold, 2)
         while folding.fold(below: threshold) > Self.namesMax * 3 / 8 { threshold *= 2 }
         hasLostLevels = hasLostLevels || folding.hasLostLevels

@@ -109,7 +109,7 @@ extension Backend {
         var overlay: [[UInt8]: BucketChanges.Change] = [:]
         for batch in sealed { overlay.merge(batch.changes[Int(bucket.rawValue)].latest) { $1 } }
         overlay.merge(openChanges[Int(bucket.rawValue)].latest) { $1 }
-        var pending = overlay.sorted { $0.key.lexicographicallyPrecedes($1.key) }[...]
+        var pending = overlay.ordered { $0.key.lexicographicallyPrecedes($1.key) }[...]
 
         /// Reports the pending changes up to and including that of `key`. `goOn` is false when `body` returned false;
         /// `isReplaced` is true when `key` itself has a pending change.

@@ -43,7 +43,7 @@ struct MemoryReader {
     func value(_ bucket: Bucket, key: RawSpan) -> [UInt8]? { state.buckets[Int(bucket.rawValue)][key.array] }
 
     func scan(_ bucket: Bucket, _ body: (RawSpan, RawSpan) -> Bool) -> Bool {
-        let contents = state.buckets[Int(bucket.rawValue)].sorted { $0.key.lexicographicallyPrecedes($1.key) }
+        let contents = state.buckets[Int(bucket.rawValue)].ordered { $0.key.lexicographicallyPrecedes($1.key) }
         return contents.allSatisfy { body($0.key.rawSpan, $0.value.rawSpan) }
     }
 }

@@ -56,7 +56,7 @@ final class CheckpointFile {
     func adopt(_ used: [BoltExtent]) -> Bool {
         digest = used.reduce(digest) { $0 &+ UInt64($1.checksum) }
         var next: Int = 2
-        for run in used.map(\.pages).sorted(by: { $0.lowerBound < $1.lowerBound }) + [free.end..<free.end] {
+        for run in used.map(\.pages).ordered(by: { $0.lowerBound < $1.lowerBound }) + [free.end..<free.end] {
             guard next <= run.lowerBound else { return false }
             if next < run.lowerBound { retiring.append(next..<run.lowerBound) }
             retiredPages += run.lowerBound - next

@@ -102,7 +102,7 @@ struct LMDBReader: ~Copyable {
         /// Cut keys with the same beginning, collected until the run ends.
         var run: [(key: [UInt8], value: [UInt8])] = []
         func reportRun() -> Bool {
-            run.sort { $0.key.lexicographicallyPrecedes($1.key) }
+            run = run.ordered { $0.key.lexicographicallyPrecedes($1.key) }
             defer { run = [] }
             return run.allSatisfy { body($0.key.rawSpan, $0.value.rawSpan) }
         }

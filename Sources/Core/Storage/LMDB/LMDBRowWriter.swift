@@ -106,7 +106,7 @@ struct LMDBRowWriter: ~Copyable {
             return (name: bucket.name, kind: LMDBFormat.DataKind.treeRecord, data: record.words.flatMap(Self.bytes))
         }
         for (key, value) in LMDBEnvironment.settings(rowPageCount: rowPageCount) { list.append((key, .inNode, value)) }
-        list.sort { Array($0.name.utf8).lexicographicallyPrecedes(Array($1.name.utf8)) }
+        list = list.ordered { Array($0.name.utf8).lexicographicallyPrecedes(Array($1.name.utf8)) }
         var main = Nodes()
         for (name, kind, data) in list {
             main.begin(kind, key: name.utf8.count, data: data.count)

@@ -54,8 +54,8 @@ struct LMDBSalvage: ~Escapable {
         let isInValue = isInValue
         rows.removeAll { isInValue[$0.page] }
         settings.removeAll { isInValue[$0.page] }
-        rows.sort { $0.revision < $1.revision }
-        settings.sort { $0.key.lexicographicallyPrecedes($1.key) }
+        rows = rows.ordered { $0.revision < $1.revision }
+        settings = settings.ordered { $0.key.lexicographicallyPrecedes($1.key) }
     }
 
     /// Takes damaged rows from a bbolt file, if their checksums here confirm what that has.
@@ -64,7 +64,7 @@ struct LMDBSalvage: ~Escapable {
         let reader: BoltReader = try BoltReader(unverified: path)
         let wanted: Set<[UInt8]> = Set(damaged.map(\.key))
         guard !wanted.isEmpty, let bucket = try reader.buckets().first(where: { $0.text == Bucket.key.name }) else { return }
-        defer { rows.sort { $0.revision < $1.revision } }
+        defer { rows = rows.ordered { $0.revision < $1.revision } }
         var cursor: BoltCursor = reader.cursor(over: bucket)
         while try cursor.next() {
             let key: [UInt8] = cursor.key.array

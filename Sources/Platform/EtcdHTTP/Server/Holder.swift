@@ -1,3 +1,5 @@
+import EtcdBase
+
 /// What one connection holds of a supply, and the rule of which connections are closed when the supply runs short.
 package struct Holder {
     /// Of its `ConnectionHosts.Host`.
@@ -28,7 +30,7 @@ package struct Holder {
         let stalled: Set<Int> = Set(stalled(among: holders))
         var totals: [ObjectIdentifier: Int] = totalsByHost(holders)
         var ranks: [(group: Int, weight: Int, position: Int)] = []
-        let largestFirst: [Int] = holders.indices.filter { holders[$0].held > 0 }.sorted { holders[$0].held > holders[$1].held }
+        let largestFirst: [Int] = holders.indices.filter { holders[$0].held > 0 }.ordered { holders[$0].held > holders[$1].held }
         for position in largestFirst {
             let holder: Holder = holders[position]
             let isLarge: Bool = holder.isLarge(bound: bound)
@@ -36,7 +38,7 @@ package struct Holder {
             ranks.append((group, isLarge ? holder.held : totals[holder.host, default: 0], position))
             totals[holder.host, default: 0] -= holder.held
         }
-        return ranks.sorted { ($0.group, $0.weight) > ($1.group, $1.weight) }.map(\.position)
+        return ranks.ordered { ($0.group, $0.weight) > ($1.group, $1.weight) }.map(\.position)
     }
 
     /// The stalled connections of the hosts that hold at least the average. A paused client does not pay for the load of another host.

@@ -1,3 +1,4 @@
+import EtcdBase
 import EtcdHTTP
 
 /// Gives each plain request to its route, and refuses those that have none. Loop's thread.
@@ -16,7 +17,7 @@ package final class PageService: HTTPService {
         for route in routes {
             if route.path.hasSuffix("/*") { beginnings.append((String(route.path.dropLast()), route)) } else { whole[route.path] = route }
         }
-        beginnings.sort { $0.path.utf8.count > $1.path.utf8.count }
+        beginnings = beginnings.ordered { $0.path.utf8.count > $1.path.utf8.count }
     }
 
     /// A whole path comes first, then the longest beginning.

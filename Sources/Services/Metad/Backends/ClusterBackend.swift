@@ -48,7 +48,7 @@ final class ClusterBackend: MetadataBackend, TimerHandler {
         }
         let gaps = write.cleared.flatMap { keys.ranges(of: $0, in: write.space) }.flatMap { Self.gaps(in: $0, between: puts.map(\.key)) }
         // If the write has to be split, a value that is too large fails before anything is written, and a key that stays is never missing.
-        let largestFirst = puts.sorted { $0.value.count > $1.value.count }
+        let largestFirst = puts.ordered { $0.value.count > $1.value.count }
         let steps = largestFirst.map { Operation.put($0.key, $0.value).message } + gaps.map { Operation.delete($0).message }
         let bytes = 3 * write.bytes + 256 * steps.count + 4096
         guard !steps.isEmpty else { return done(nil) }

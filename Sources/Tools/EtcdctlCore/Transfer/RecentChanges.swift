@@ -26,7 +26,7 @@ package final class RecentChanges {
     private var rows: [Int64: Row] = [:]
     private var bar = ProgressBar("Reading the history")
 
-    private var latest: [(key: Int64, value: Row)] { Array(rows.sorted { $0.key > $1.key }.prefix(limit)) }
+    private var latest: [(key: Int64, value: Row)] { Array(rows.ordered { $0.key > $1.key }.prefix(limit)) }
 
     /// The limit was reached, so there may be earlier changes.
     package var isFull: Bool { rows.count >= limit }

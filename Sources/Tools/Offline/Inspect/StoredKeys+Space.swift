@@ -49,7 +49,7 @@ extension StoredKeys {
         }
 
         fileprivate mutating func trim() {
-            first = first.sorted { weight($0) != weight($1) ? weight($0) > weight($1) : $0.name.compare($1.name.rawSpan) < 0 }
+            first = first.ordered { weight($0) != weight($1) ? weight($0) > weight($1) : $0.name.compare($1.name.rawSpan) < 0 }
             if first.count > limit { first.removeLast(first.count - limit) }
             if first.count == limit, let last = first.last { weightMin = weight(last) }
         }

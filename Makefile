@@ -300,7 +300,7 @@ fix: ## correct the format
 	@Sources/Scripts/setup.sh venv
 	@.ci/format.sh fix
 
-# Writes Sources/Core/EtcdWire/Generated from Sources/Core/EtcdWire/Protos.
+# Writes Sources/Core/EtcdWire*/Generated from Sources/Core/EtcdWire/Protos.
 generate: ## generate Swift code from the .proto files
 	@Sources/Scripts/setup.sh packages tools
 	@.ci/debug-build.sh --product wire-generator

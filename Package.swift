@@ -31,132 +31,148 @@ func releaseSettings(_ optimization: Optimization) -> [SwiftSetting] {
     guard optimizesByTable else { return [] }
     // The verifiers check the compiler's intermediate code, and do not change its output.
     let withoutVerifiers: [String] = ["-Xfrontend", "-disable-llvm-verify", "-Xfrontend", "-sil-verify-none"]
-    return [.unsafeFlags(optimization.flags + withoutVerifiers), .define("OPTIMIZE_BY_TABLE")]
+    // These passes serve only diagnostics, which the debug build reports. The optimizer removes the same loads later.
+    let diagnostics: [String] = ["-Xllvm", "-sil-disable-pass=send-non-sendable,mandatory-redundant-load-elimination"]
+    // Nothing reads the description of the ABI, and a first build has no object files to compare with.
+    let withoutExtras: [String] = ["-Xfrontend", "-empty-abi-descriptor", "-Xfrontend", "-disable-incremental-llvm-codegen"]
+    return [.unsafeFlags(optimization.flags + withoutVerifiers + diagnostics + withoutExtras)]
 }
 
 // The module table of ARCHITECTURE §3. A module may depend only on modules of lower layers; `ModuleTableTests` checks it.
 // The names of all that a client needs begin with `Etcd`: two modules of one name cannot be in one application.
 let modules: [(layer: Int, optimization: Optimization, name: String, dependencies: [String])] = [
     (1, .speed, "EtcdBase", ["CEtcdSystem"]),
-    (2, .speed, "EtcdWire", ["EtcdBase"]),
-    (2, .speed, "EtcdPlatform", ["EtcdBase", "CEtcdOpenSSL", "CEtcdSystem", "CEtcdCAres"]),
+    (2, .speed, "EtcdWireCore", ["EtcdBase"]),
+    (2, .speed, "EtcdPlatformCore", ["EtcdBase", "CEtcdOpenSSL", "CEtcdSystem"]),
     (2, .none, "TOML", ["EtcdBase"]),
     (2, .size, "GoRegexp", ["EtcdBase", "CRE2"]),
     (2, .none, "OpenPGP", ["EtcdBase", "CEtcdOpenSSL", "CEtcdSystem"]),
-    (3, .size, "TextIO", ["EtcdBase", "EtcdPlatform", "CYAML", "CEtcdSystem"]),
-    (3, .speed, "Raft", ["EtcdBase", "EtcdWire"]),
-    (3, .speed, "Storage", ["EtcdBase", "EtcdWire", "CLMDB", "CEtcdOpenSSL", "CEtcdSystem"]),
-    (3, .speed, "EtcdCoordination", ["EtcdBase", "EtcdWire"]),
-    (3, .speed, "EtcdHTTP", ["EtcdBase", "EtcdPlatform", "CEtcdNGHTTP2", "CEtcdSystem"]),
-    (3, .size, "Archives", ["EtcdBase", "EtcdPlatform", "CZstd", "CEtcdOpenSSL", "CEtcdSystem"]),
-    (4, .none, "CommandLine", ["EtcdBase", "EtcdPlatform", "TextIO", "CEtcdSystem", "CStacks"]),
-    (4, .speed, "MVCC", ["EtcdBase", "EtcdWire", "Storage", "CEtcdSystem"]),
-    (4, .speed, "Lease", ["EtcdBase", "EtcdWire", "Storage"]),
-    (4, .speed, "Auth", ["EtcdBase", "EtcdWire", "Storage", "CEtcdOpenSSL", "CCrypt"]),
-    (4, .speed, "StoreV2", ["EtcdBase", "EtcdWire", "Storage"]),
-    (4, .speed, "Exploration", ["EtcdBase", "Raft"]),
-    (4, .speed, "DataFiles", ["EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "CEtcdSystem"]),
-    (4, .speed, "EtcdClientCore", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdCoordination", "EtcdHTTP"]),
-    (4, .speed, "Gateway", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP"]),
-    (4, .speed, "Cluster", ["EtcdBase", "EtcdWire", "Storage", "CEtcdOpenSSL"]),
-    (5, .size, "Kubernetes", ["EtcdBase", "EtcdWire", "CommandLine"]),
-    (5, .size, "Exports", ["EtcdBase", "CommandLine"]),
-    (5, .none, "MemberFlags", ["EtcdBase", "EtcdPlatform", "CommandLine", "CEtcdSystem"]),
-    (5, .speed, "Service", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "CEtcdOpenSSL", "CEtcdSystem", "CStacks"]),
-    (5, .size, "GoTemplate", ["EtcdBase", "CommandLine"]),
-    (5, .speed, "Etcd", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "EtcdClientCore"]),
-    (5, .none, "Doctor", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "EtcdClientCore"]),
-    (5, .speed, "APIV2", ["EtcdBase", "EtcdWire", "EtcdHTTP", "Cluster", "Auth", "StoreV2"]),
-    (5, .speed, "StateMachine", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2"]),
-    (6, .size, "ConfdTemplates", ["EtcdBase", "EtcdPlatform", "GoRegexp", "OpenPGP", "CommandLine", "GoTemplate", "CEtcdOpenSSL", "CEtcdSystem"]),
-    (6, .size, "Metad", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Service", "CEtcdSystem", "CYAML"]),
-    (6, .none, "Discovery", ["EtcdBase", "EtcdWire", "EtcdPlatform", "CommandLine", "EtcdClientCore", "MemberFlags", "CEtcdSystem"]),
-    (6, .none, "Pods", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "Archives", "Kubernetes", "Service", "CEtcdSystem"]),
+    (3, .none, "EtcdWireAdmin", ["EtcdBase", "EtcdWireCore"]),
+    (3, .none, "EtcdPlatform", ["EtcdBase", "EtcdPlatformCore", "CEtcdOpenSSL", "CEtcdSystem", "CEtcdCAres"]),
+    (4, .speed, "EtcdWire", ["EtcdBase", "EtcdWireCore", "EtcdWireAdmin"]),
+    (4, .size, "TextIO", ["EtcdBase", "EtcdPlatform", "CYAML", "CEtcdSystem"]),
+    (4, .speed, "EtcdHTTP", ["EtcdBase", "EtcdPlatform", "CEtcdNGHTTP2", "CEtcdSystem"]),
+    (4, .none, "Archives", ["EtcdBase", "EtcdPlatform", "CZstd", "CEtcdOpenSSL", "CEtcdSystem"]),
+    (5, .speed, "Raft", ["EtcdBase", "EtcdWire"]),
+    (5, .speed, "Storage", ["EtcdBase", "EtcdWire", "CLMDB", "CEtcdOpenSSL", "CEtcdSystem"]),
+    (5, .speed, "EtcdCoordination", ["EtcdBase", "EtcdWire"]),
+    (5, .none, "CommandLine", ["EtcdBase", "EtcdPlatform", "TextIO", "CEtcdSystem", "CStacks"]),
+    (5, .speed, "Gateway", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP"]),
+    (6, .speed, "MVCC", ["EtcdBase", "EtcdWire", "Storage", "CEtcdSystem"]),
+    (6, .speed, "Lease", ["EtcdBase", "EtcdWire", "Storage"]),
+    (6, .speed, "Auth", ["EtcdBase", "EtcdWire", "Storage", "CEtcdOpenSSL", "CCrypt"]),
+    (6, .speed, "StoreV2", ["EtcdBase", "EtcdWire", "Storage"]),
+    (6, .speed, "Exploration", ["EtcdBase", "Raft"]),
+    (6, .speed, "DataFiles", ["EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "CEtcdSystem"]),
+    (6, .speed, "EtcdClientCore", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdCoordination", "EtcdHTTP"]),
+    (6, .speed, "ClusterCore", ["EtcdBase", "EtcdWire", "Storage", "CEtcdOpenSSL"]),
+    (6, .size, "Kubernetes", ["EtcdBase", "EtcdWire", "CommandLine"]),
+    (6, .size, "Exports", ["EtcdBase", "CommandLine"]),
+    (6, .none, "MemberFlags", ["EtcdBase", "EtcdPlatform", "CommandLine", "CEtcdSystem"]),
+    (6, .speed, "Service", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "CEtcdOpenSSL", "CEtcdSystem", "CStacks"]),
+    (6, .size, "GoTemplate", ["EtcdBase", "CommandLine"]),
+    (7, .none, "Cluster", ["EtcdBase", "EtcdWire", "Storage", "ClusterCore", "CEtcdOpenSSL"]),
+    (7, .speed, "Etcd", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "EtcdClientCore"]),
+    (7, .none, "Doctor", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "EtcdClientCore"]),
+    (7, .size, "ConfdTemplates", ["EtcdBase", "EtcdPlatform", "GoRegexp", "OpenPGP", "CommandLine", "GoTemplate", "CEtcdOpenSSL", "CEtcdSystem"]),
+    (7, .size, "Metad", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Service", "CEtcdSystem", "CYAML"]),
+    (7, .none, "Discovery", ["EtcdBase", "EtcdWire", "EtcdPlatform", "CommandLine", "EtcdClientCore", "MemberFlags", "CEtcdSystem"]),
+    (7, .none, "Pods", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "Archives", "Kubernetes", "Service", "CEtcdSystem"]),
+    (8, .speed, "APIV2", ["EtcdBase", "EtcdWire", "EtcdHTTP", "Cluster", "Auth", "StoreV2"]),
+    (8, .speed, "StateMachine", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2"]),
     (
-        6, .none, "Console",
+        8, .none, "Console",
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "Kubernetes", "EtcdClientCore", "Gateway", "Service", "Doctor",
             "Exports", "CConsoleFiles", "CEtcdOpenSSL", "CEtcdSystem",
         ]
     ),
     (
-        6, .size, "Offline",
+        8, .size, "ConfdData",
+        ["EtcdBase", "EtcdWire", "EtcdPlatform", "TOML", "EtcdHTTP", "CommandLine", "EtcdClientCore", "GoTemplate", "ConfdTemplates"]
+    ),
+    (
+        9, .size, "Offline",
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "CommandLine", "MVCC", "Cluster", "StoreV2", "DataFiles", "StateMachine", "Archives",
             "CEtcdSystem",
         ]
     ),
-    (6, .speed, "Safeguards", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Auth", "StoreV2", "StateMachine"]),
-    (7, .speed, "Replica", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "StateMachine", "Safeguards"]),
+    (9, .speed, "Safeguards", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Auth", "StoreV2", "StateMachine"]),
     (
-        7, .size, "ConfdData",
-        ["EtcdBase", "EtcdWire", "EtcdPlatform", "TOML", "EtcdHTTP", "CommandLine", "EtcdClientCore", "GoTemplate", "ConfdTemplates"]
-    ),
-    (
-        7, .speed, "Proxy",
+        9, .none, "ProxySetup",
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Gateway", "MemberFlags", "Service", "Console",
-            "CEtcdSystem",
         ]
     ),
     (
-        7, .size, "EtcdctlCore",
-        [
-            "EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "MVCC", "Auth", "EtcdClientCore", "Exports", "Service", "Offline",
-            "CEtcdSystem",
-        ]
-    ),
-    (7, .size, "Inspection", ["EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "CommandLine", "StoreV2", "Kubernetes", "Cluster", "Offline"]),
-    (
-        7, .none, "Restoration",
-        [
-            "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "CommandLine", "MVCC", "StoreV2", "DataFiles", "MemberFlags", "Cluster",
-            "StateMachine", "Offline", "CEtcdSystem",
-        ]
-    ),
-    (
-        8, .speed, "Simulation",
-        [
-            "EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "StateMachine", "Safeguards", "Replica",
-            "Exploration",
-        ]
-    ),
-    (8, .speed, "Peer", ["EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdHTTP", "Cluster", "DataFiles", "Replica", "CEtcdSystem"]),
-    (
-        8, .speed, "MemberPages",
-        ["EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "EtcdHTTP", "CommandLine", "Cluster", "StoreV2", "Service", "Replica", "APIV2"]
-    ),
-    (
-        8, .none, "Confd",
+        9, .none, "Confd",
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "TOML", "OpenPGP", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Service", "ConfdTemplates",
             "ConfdData", "CEtcdSystem",
         ]
     ),
     (
-        8, .none, "BackupService",
+        10, .speed, "Proxy",
+        [
+            "EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Gateway", "MemberFlags", "Service", "Console",
+            "ProxySetup", "CEtcdSystem",
+        ]
+    ),
+    (
+        10, .speed, "Replica",
+        ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "StateMachine", "Safeguards"]
+    ),
+    (
+        10, .size, "EtcdctlCore",
+        [
+            "EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "MVCC", "Auth", "EtcdClientCore", "Exports", "Service", "Offline",
+            "CEtcdSystem",
+        ]
+    ),
+    (10, .size, "Inspection", ["EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "CommandLine", "StoreV2", "Kubernetes", "Cluster", "Offline"]),
+    (
+        10, .none, "Restoration",
+        [
+            "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "CommandLine", "MVCC", "StoreV2", "DataFiles", "MemberFlags", "Cluster",
+            "StateMachine", "Offline", "CEtcdSystem",
+        ]
+    ),
+    (
+        11, .speed, "Simulation",
+        [
+            "EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "StateMachine", "Safeguards", "Replica",
+            "Exploration",
+        ]
+    ),
+    (11, .speed, "Peer", ["EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdHTTP", "Cluster", "DataFiles", "Replica", "CEtcdSystem"]),
+    (
+        11, .speed, "MemberPages",
+        ["EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "EtcdHTTP", "CommandLine", "Cluster", "StoreV2", "Service", "Replica", "APIV2"]
+    ),
+    (
+        11, .none, "BackupService",
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Service", "Offline", "Archives",
             "Restoration", "CEtcdOpenSSL", "CEtcdSystem",
         ]
     ),
     (
-        8, .none, "EtcdutlCommands",
+        11, .none, "EtcdutlCommands",
         [
             "EtcdBase", "EtcdPlatform", "Storage", "CommandLine", "Cluster", "StoreV2", "DataFiles", "MemberFlags", "StateMachine", "Offline",
-            "Inspection", "Restoration", "CEtcdSystem",
+            "EtcdWire", "Inspection", "Restoration", "CEtcdSystem",
         ]
     ),
     (
-        9, .speed, "Member",
+        12, .none, "MemberStart",
         [
-            "EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdCoordination", "EtcdHTTP", "CommandLine", "MVCC", "Cluster", "Auth",
-            "StoreV2", "DataFiles", "Gateway", "MemberFlags", "Service", "StateMachine", "Safeguards", "Replica", "APIV2", "Discovery", "Peer",
-            "MemberPages", "Console", "Pods", "CEtcdSystem", "CStacks",
+            "EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdHTTP", "CommandLine", "MVCC", "Cluster", "Auth", "StoreV2",
+            "DataFiles", "MemberFlags", "Service", "StateMachine", "Safeguards", "Replica", "Discovery", "Peer", "MemberPages", "Pods", "CEtcdSystem",
         ]
     ),
     (
-        9, .none, "EtcdctlCommands",
+        12, .none, "EtcdctlCommands",
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "EtcdCoordination", "EtcdHTTP", "CommandLine", "Kubernetes", "EtcdClientCore",
             "MemberFlags", "MVCC", "DataFiles", "Archives", "Offline", "EtcdutlCommands", "StoreV2", "Gateway", "Service", "APIV2", "Doctor",
@@ -164,7 +180,15 @@ let modules: [(layer: Int, optimization: Optimization, name: String, dependencie
         ]
     ),
     (
-        10, .none, "DiscoveryService",
+        13, .speed, "Member",
+        [
+            "EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdCoordination", "EtcdHTTP", "CommandLine", "MVCC", "Cluster", "Auth",
+            "StoreV2", "DataFiles", "Gateway", "MemberFlags", "Service", "StateMachine", "Safeguards", "Replica", "APIV2", "Discovery", "Peer",
+            "MemberPages", "Console", "Pods", "MemberStart", "CEtcdSystem", "CStacks",
+        ]
+    ),
+    (
+        14, .none, "DiscoveryService",
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "StoreV2", "EtcdClientCore", "MemberFlags", "Service", "APIV2",
             "Member", "CEtcdSystem",
@@ -175,13 +199,13 @@ let modules: [(layer: Int, optimization: Optimization, name: String, dependencie
 // The folders of `Sources`, and the modules in each. Beside them are `CLibraries`, `Executables` and `Scripts`.
 let sourceFolders: [String: [String]] = [
     "Core": [
-        "EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "StateMachine", "Safeguards", "Replica",
-        "Simulation", "Exploration",
+        "EtcdBase", "EtcdWireCore", "EtcdWireAdmin", "EtcdWire", "Raft", "Storage", "MVCC", "ClusterCore", "Cluster", "Lease", "Auth", "StoreV2",
+        "StateMachine", "Safeguards", "Replica", "Simulation", "Exploration",
     ],
-    "Platform": ["EtcdPlatform", "EtcdHTTP", "TextIO", "CommandLine", "Service", "Gateway"],
+    "Platform": ["EtcdPlatformCore", "EtcdPlatform", "EtcdHTTP", "TextIO", "CommandLine", "Service", "Gateway"],
     "Client": ["EtcdCoordination", "EtcdClientCore", "Etcd"],
-    "Member": ["MemberFlags", "DataFiles", "APIV2", "Discovery", "Pods", "Peer", "MemberPages", "Member"],
-    "Services": ["Proxy", "BackupService", "DiscoveryService", "Console", "ConfdTemplates", "ConfdData", "Confd", "Metad"],
+    "Member": ["MemberFlags", "DataFiles", "APIV2", "Discovery", "Pods", "Peer", "MemberPages", "MemberStart", "Member"],
+    "Services": ["ProxySetup", "Proxy", "BackupService", "DiscoveryService", "Console", "ConfdTemplates", "ConfdData", "Confd", "Metad"],
     "Tools": ["Doctor", "Restoration", "Offline", "Inspection", "EtcdutlCommands", "EtcdctlCore", "EtcdctlCommands"],
     "Formats": ["TOML", "GoRegexp", "GoTemplate", "OpenPGP", "Archives", "Kubernetes", "Exports"],
 ]
@@ -210,7 +234,7 @@ let executables: [(name: String, dependencies: [String])] = [
 
 let tests: [(name: String, dependencies: [String])] = [
     ("BaseTests", ["EtcdBase"]),
-    ("WireTests", ["EtcdBase", "EtcdWire"]),
+    ("WireTests", ["EtcdBase", "EtcdWireCore", "EtcdWireAdmin", "EtcdWire"]),
     ("FormatTests", ["EtcdBase", "TOML", "GoRegexp", "OpenPGP", "EtcdWire", "EtcdPlatform", "Archives", "Kubernetes"]),
     ("RaftTests", ["EtcdBase", "EtcdWire", "Raft", "TestSupport"]),
     ("ExplorationTests", ["Exploration"]),
@@ -218,7 +242,7 @@ let tests: [(name: String, dependencies: [String])] = [
     ("MVCCTests", ["EtcdBase", "EtcdWire", "Storage", "MVCC", "TestSupport"]),
     ("LeaseTests", ["EtcdBase", "EtcdWire", "Storage", "Lease"]),
     ("AuthTests", ["EtcdBase", "EtcdWire", "Storage", "Auth"]),
-    ("ClusterTests", ["EtcdBase", "EtcdWire", "Storage", "Cluster"]),
+    ("ClusterTests", ["EtcdBase", "EtcdWire", "Storage", "ClusterCore", "Cluster"]),
     ("CoordinationTests", ["EtcdBase", "EtcdWire", "EtcdCoordination"]),
     ("StoreV2Tests", ["EtcdBase", "EtcdWire", "Storage", "StoreV2"]),
     (
@@ -229,7 +253,7 @@ let tests: [(name: String, dependencies: [String])] = [
         ]
     ),
     ("SafeguardsTests", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "StateMachine", "Safeguards"]),
-    ("PlatformTests", ["EtcdBase", "EtcdPlatform", "CEtcdSystem", "TestSupport"]),
+    ("PlatformTests", ["EtcdBase", "EtcdPlatformCore", "EtcdPlatform", "CEtcdSystem", "TestSupport"]),
     ("DataFilesTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "DataFiles", "CEtcdSystem", "TestSupport"]),
     ("HTTPTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CEtcdNGHTTP2", "CEtcdSystem", "TestSupport"]),
     (
@@ -253,15 +277,14 @@ let tests: [(name: String, dependencies: [String])] = [
         "MemberTests",
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdHTTP", "CommandLine", "MVCC", "Cluster", "DataFiles", "MemberFlags",
-            "Service", "StateMachine", "Replica", "Discovery", "Peer", "MemberPages", "Member", "CEtcdSystem", "TestSupport",
+            "Service", "StateMachine", "Replica", "Discovery", "Peer", "MemberPages", "MemberStart", "Member", "CEtcdSystem", "TestSupport",
         ]
     ),
     (
         "ProxyTests",
         [
-            "EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Gateway", "MemberFlags", "Service", "Proxy",
-            "CEtcdSystem",
-            "TestSupport",
+            "EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Gateway", "MemberFlags", "Service", "ProxySetup",
+            "Proxy", "CEtcdSystem", "TestSupport",
         ]
     ),
     (

@@ -49,11 +49,12 @@ import Testing
 
     @Test func `every module of the request path is optimized`() throws {
         let servers: Set<String> = [
-            "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "StateMachine", "Safeguards", "Replica", "DataFiles", "Gateway",
-            "Service", "APIV2", "Peer",
-            "MemberPages", "Member", "Proxy",
+            "Raft", "Storage", "MVCC", "ClusterCore", "Lease", "Auth", "StoreV2", "StateMachine", "Safeguards", "Replica", "DataFiles", "Gateway",
+            "Service", "APIV2", "Peer", "MemberPages", "Member", "Proxy",
         ]
-        for name in try servers.union(needed(by: "EtcdClientCore")).subtracting(table.systemLibraries) {
+        // These hold what runs for a start, a connection or an operator's call (ARCHITECTURE §3).
+        let rare = ["EtcdWireAdmin", "EtcdPlatform"]
+        for name in try servers.union(needed(by: "EtcdClientCore")).subtracting(table.systemLibraries).subtracting(rare) {
             let module = try #require(table.modules.first { $0.name == name })
             #expect(module.optimization == "speed", "\(name)")
         }
@@ -69,9 +70,9 @@ import Testing
     }
 
     @Test(arguments: [
-        ("EtcdPlatform", "EtcdWire"), ("Etcd", "CLMDB"), ("Service", "CLMDB"), ("Proxy", "CLMDB"), ("BackupService", "Member"),
-        ("BackupService", "EtcdutlCommands"), ("CommandLine", "MemberFlags"), ("Replica", "EtcdPlatform"), ("Simulation", "EtcdPlatform"),
-        ("EtcdCoordination", "EtcdPlatform"), ("Etcd", "CStacks"),
+        ("EtcdPlatform", "EtcdWireCore"), ("Etcd", "CLMDB"), ("Service", "CLMDB"), ("Proxy", "CLMDB"), ("BackupService", "Member"),
+        ("BackupService", "EtcdutlCommands"), ("CommandLine", "MemberFlags"), ("Replica", "EtcdPlatformCore"),
+        ("Simulation", "EtcdPlatformCore"), ("EtcdCoordination", "EtcdPlatformCore"), ("Etcd", "CStacks"),
     ])
     func `clients and services need no database, and the core no input or output`(module: String, other: String) throws {
         #expect(try needed(by: other).contains(other))

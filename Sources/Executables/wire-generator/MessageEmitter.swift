@@ -7,9 +7,6 @@ struct MessageEmitter {
     let name: String
     let fields: [Field]
 
-    /// Files whose messages no read, write, watch or lease call uses. A release does not optimize their codecs, which shortens its build.
-    private static let administrativeFiles: Set<String> = ["auth.proto", "cluster.proto", "maintenance.proto", "membership.proto", "site.proto"]
-
     init(_ message: MessageDescriptor, in file: ProtoFileDescriptor, inside parent: String, packages: Set<String>) {
         self.message = message
         self.file = file
@@ -39,13 +36,6 @@ struct MessageEmitter {
         if hasView { ViewEmitter(name: name, fields: fields).emit(into: &out) }
     }
 
-    private func emitOptimization(into out: inout SourceText) {
-        guard Self.administrativeFiles.contains(file.name), !fields.isEmpty else { return }
-        out.line("#if OPTIMIZE_BY_TABLE")
-        out.line("@_optimize(none)")
-        out.line("#endif")
-    }
-
     private func emitStorage(into out: inout SourceText) {
         var seen: Set<String> = []
         for field in fields {
@@ -63,7 +53,6 @@ struct MessageEmitter {
     }
 
     private func emitMerge(into out: inout SourceText) {
-        emitOptimization(into: &out)
         out.block("package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError)") { out in
             out.block("while !cursor.isAtEnd") { out in
                 out.line("let tag = try cursor.tag(span)")
@@ -99,7 +88,6 @@ struct MessageEmitter {
     }
 
     private func emitSize(into out: inout SourceText) {
-        emitOptimization(into: &out)
         out.block("package var encodedSize: Int") { out in
             if fields.isEmpty { return out.line("0") }
             out.line("var size = 0")
@@ -109,7 +97,6 @@ struct MessageEmitter {
     }
 
     private func emitEncode(into out: inout SourceText) {
-        emitOptimization(into: &out)
         if fields.isEmpty { return out.line("package func encode(into buffer: inout ByteBuffer) {}") }
         out.block("package func encode(into buffer: inout ByteBuffer)") { out in
             for field in fields { emitField(field, call: { "buffer.field(\($0))" }, into: &out) }

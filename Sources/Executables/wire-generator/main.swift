@@ -1,6 +1,7 @@
 import Glibc
 
-// wire-generator <descriptor set> <output directory>: writes Swift source for every .proto file in the set. See generate.sh.
+// wire-generator <descriptor set> <output directory>: writes Swift source for every .proto file in the set, into a folder for each module.
+// See generate.sh.
 
 guard CommandLine.arguments.count == 3 else {
     print("usage: wire-generator <descriptor set from protoc> <output directory>")
@@ -23,6 +24,17 @@ func write(_ text: String, to path: String) {
     guard unsafe fputs(text, file) >= 0, unsafe fclose(file) == 0 else { fatalError("cannot write \(path)") }
 }
 
+/// The files whose messages no read, write, watch, lease or lock uses.
+let administrativeFiles: Set<String> = [
+    "auth.proto", "cluster.proto", "health.proto", "maintenance.proto", "membership.proto", "site.proto", "usage.proto",
+]
+
+/// The module that gets the file's messages, and the modules that it imports for them.
+func module(of file: ProtoFileDescriptor) -> (name: String, imports: [String]) {
+    if file.name == "internal.proto" { return ("EtcdWire", ["EtcdBase", "EtcdWireAdmin", "EtcdWireCore"]) }
+    return administrativeFiles.contains(file.name) ? ("EtcdWireAdmin", ["EtcdBase", "EtcdWireCore"]) : ("EtcdWireCore", ["EtcdBase"])
+}
+
 let head = """
     // Generated from the .proto files by wire-generator; `make generate` updates it.
 
@@ -37,14 +49,14 @@ for package in packages.sorted() {
     namespaces.line("@usableFromInline")
     namespaces.line("package enum \(Names.namespace(package)) {}")
 }
-write(head + namespaces.text, to: CommandLine.arguments[2] + "/Namespaces.swift")
+write(head + namespaces.text, to: CommandLine.arguments[2] + "/EtcdWireCore/Namespaces.swift")
 
 for file in files {
     var out = SourceText()
-    out.line("import EtcdBase")
+    for name in module(of: file).imports { out.line("import \(name)") }
     let namespace = Names.namespace(file.package)
     for declared in file.enums { EnumEmitter(declared, inside: namespace).emit(into: &out) }
     for message in file.messages { MessageEmitter(message, in: file, inside: namespace, packages: packages).emit(into: &out) }
     let stem = file.name.split(separator: "/").last!.split(separator: ".")[0]
-    write(head + out.text, to: "\(CommandLine.arguments[2])/\(stem).pb.swift")
+    write(head + out.text, to: "\(CommandLine.arguments[2])/\(module(of: file).name)/\(stem).pb.swift")
 }

@@ -30,7 +30,7 @@ package final class Member {
     private let logInbox: LogInbox
     let replicaInbox: ReplicaInbox
     let backgroundInbox = Inbox<BackgroundThread.Work>()
-    let control: Mailbox<Control>
+    let control: Mailbox<MemberControl>
     let metrics: MemberMetrics
     /// Nil: the tokens of logins are made from the log.
     private var signedTokens: SignedTokens?
@@ -67,22 +67,6 @@ package final class Member {
 
     package typealias SettingsSource = () throws(UsageError) -> EtcdConfiguration
 
-    /// What other threads tell the first loop.
-    enum Control: Sendable {
-        case ready
-        case removed
-        case rejoins
-        /// The pod was terminated, and the cluster can do without this member.
-        case mayStop
-        case failed(String)
-        /// A file that the member writes is no longer in its data directory.
-        case lostFile(String)
-        /// The last connection of one more client loop is closed.
-        case drained
-        /// The replica's thread has got to an `echo`.
-        case alive
-    }
-
     /// Opens the data directory, recovers, and starts all threads but the caller's. `run` then serves.
     @_optimize(none)
     package init(_ flags: EtcdConfiguration, logger: Logger, pod: PodLink? = nil, settingsSource: @escaping SettingsSource) throws(StartError) {
@@ -110,7 +94,9 @@ package final class Member {
             }
         let processors = Processors.count
         let clientThreads = flags.clientThreads ?? ClientLoop.threads(processors: processors)
-        let configuration = try ReplicaConfiguration(starting: flags, logger: logger)
+        var configuration = try ReplicaConfiguration(starting: flags, logger: logger)
+        configuration.commitNewsWait = flags.sharesTurns ? ReplicaAlarm.commitNewsWait : .zero
+        configuration.readers = ReplicaDriver.readerCount
         let probe = StartProbe(
             listeners: peerListeners, dialer: security.dialer, limits: PeerLimits(flags, connections: connections.peers), logger: logger)
         let found = try Bootstrap(
@@ -311,7 +297,7 @@ package final class Member {
         return peers
     }
 
-    private static func keep(_ memory: Sitepb.Memory, in directory: DataDirectory, _ control: Mailbox<Control>, _ logger: Logger) -> Bool {
+    private static func keep(_ memory: Sitepb.Memory, in directory: DataDirectory, _ control: Mailbox<MemberControl>, _ logger: Logger) -> Bool {
         do throws(FileError) { try directory.write(memory) } catch {
             logger.error("failed to save this member's forced failover state; retrying", ["error": .error(error)])
             return false
@@ -372,8 +358,8 @@ package final class Member {
 
     private final class ControlHandler: TurnHandler {
         unowned let member: Member
-        private let control: Mailbox<Control>
-        private var messages: [Control] = []
+        private let control: Mailbox<MemberControl>
+        private var messages: [MemberControl] = []
 
         init(_ member: Member) {
             self.member = member

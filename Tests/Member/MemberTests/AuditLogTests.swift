@@ -6,6 +6,7 @@ import TestSupport
 import Testing
 
 @testable import Member
+@testable import MemberStart
 
 @Suite struct AuditLogTests {
     private func line(_ method: RequestMethod, _ request: some WireMessage, code: Int = 0) -> String {

@@ -9,6 +9,7 @@ import TestSupport
 import Testing
 
 @testable import Member
+@testable import MemberStart
 
 /// What a start refuses before it has written anything.
 @Suite struct BootstrapTests {

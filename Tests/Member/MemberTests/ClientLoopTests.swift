@@ -10,6 +10,7 @@ import TestSupport
 import Testing
 
 @testable import Member
+@testable import MemberStart
 @testable import Replica
 
 /// A client loop whose replica is the test.

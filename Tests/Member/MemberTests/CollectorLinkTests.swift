@@ -7,6 +7,7 @@ import Synchronization
 import Testing
 
 @testable import Member
+@testable import MemberStart
 
 /// Accepts connections, says that it speaks HTTP/2, and answers nothing.
 private final class SilentCollector: Sendable {

@@ -11,6 +11,7 @@ import TestSupport
 import Testing
 
 @testable import Member
+@testable import MemberStart
 @testable import Storage
 
 @Suite struct DatabaseInstallTests {

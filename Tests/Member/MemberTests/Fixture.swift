@@ -6,6 +6,7 @@ import MemberFlags
 import Service
 
 @testable import Member
+@testable import MemberStart
 
 func configuration(_ arguments: String...) throws -> EtcdConfiguration {
     guard case .serve(let flags, _) = try EtcdInvocation(arguments: arguments, environment: []) else {

@@ -4,6 +4,7 @@ import TestSupport
 import Testing
 
 @testable import Member
+@testable import MemberStart
 
 @Suite struct HealthCheckTests {
     @Test func `a member is starting until it has a replica`() throws {

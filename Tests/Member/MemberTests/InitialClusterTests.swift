@@ -10,6 +10,7 @@ import Storage
 import Testing
 
 @testable import Member
+@testable import MemberStart
 
 @Suite struct InitialClusterTests {
     private let three = "c=http://127.0.0.1:42580,a=http://127.0.0.1:42380,b=http://127.0.0.1:42480"

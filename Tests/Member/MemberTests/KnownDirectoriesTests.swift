@@ -5,6 +5,7 @@ import TestSupport
 import Testing
 
 @testable import Member
+@testable import MemberStart
 
 /// etcd issue 12227: members that lost their data directories and are started as before must not found their cluster again.
 @Suite struct KnownDirectoriesTests {

@@ -7,6 +7,7 @@ import TestSupport
 import Testing
 
 @testable import Member
+@testable import MemberStart
 @testable import Replica
 
 /// The Lock service on a client loop whose replica is the test.

@@ -8,6 +8,7 @@ import TestSupport
 import Testing
 
 @testable import Member
+@testable import MemberStart
 
 /// What the flags mean to the parts of a member, at its start and when they change.
 @Suite struct MemberSettingsTests {

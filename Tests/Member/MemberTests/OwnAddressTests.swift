@@ -7,6 +7,7 @@ import TestSupport
 import Testing
 
 @testable import Member
+@testable import MemberStart
 
 /// The feature gate SetMemberLocalAddr.
 @Suite struct OwnAddressTests {

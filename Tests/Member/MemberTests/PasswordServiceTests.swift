@@ -5,6 +5,7 @@ import TestSupport
 import Testing
 
 @testable import Member
+@testable import MemberStart
 
 @Suite struct PasswordServiceTests {
     private let replica = ReplicaInbox()

@@ -3,6 +3,7 @@ import EtcdPlatform
 import Testing
 
 @testable import Member
+@testable import MemberStart
 
 /// A turn is due at an instant that other threads move.
 @Suite struct ReplicaAlarmTests {

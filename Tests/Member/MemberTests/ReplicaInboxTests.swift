@@ -6,6 +6,7 @@ import Synchronization
 import Testing
 
 @testable import Member
+@testable import MemberStart
 
 @Suite struct ReplicaInboxTests {
     private func input(_ kind: MessageKind) -> ReplicaInput { .input(.peer([Message(kind, to: MemberID(1), index: LogIndex(1))])) }

@@ -10,6 +10,7 @@ import TestSupport
 import Testing
 
 @testable import Member
+@testable import MemberStart
 
 /// A cluster that changes its members as it is asked to.
 private final class RunningMembers: MembershipCalls {

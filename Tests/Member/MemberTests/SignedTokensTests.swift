@@ -7,6 +7,7 @@ import TestSupport
 import Testing
 
 @testable import Member
+@testable import MemberStart
 
 @Suite struct SignedTokensTests {
     @Test func `a token is valid until the key that signed it is replaced`() throws {

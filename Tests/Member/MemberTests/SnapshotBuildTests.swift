@@ -6,6 +6,7 @@ import TestSupport
 import Testing
 
 @testable import Member
+@testable import MemberStart
 
 @Suite struct SnapshotBuildTests {
     /// It held up the leader's database for as long as its client read, and this member applied nothing meanwhile.

@@ -6,6 +6,7 @@ import Replica
 import Testing
 
 @testable import Member
+@testable import MemberStart
 
 /// What an operator has to be told was in no log: elections, alarms, changes of the membership.
 @Suite struct StatusNewsTests {

@@ -6,6 +6,7 @@ import Replica
 import Testing
 
 @testable import Member
+@testable import MemberStart
 
 @Suite struct TimelineTests {
     private func slow(_ milliseconds: Int64, _ detail: String) -> TimelineEvent {

@@ -3,6 +3,7 @@ import EtcdBase
 import Testing
 
 @testable import EtcdPlatform
+@testable import EtcdPlatformCore
 
 @Suite struct BusyPollTests {
     private static let time = Interval.microseconds(100)

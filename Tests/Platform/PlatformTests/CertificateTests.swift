@@ -3,6 +3,7 @@ import TestSupport
 import Testing
 
 @testable import EtcdPlatform
+@testable import EtcdPlatformCore
 
 @Suite struct CertificateTests {
     /// With two common names, and hosts of every kind: `openssl req -x509 -subj "/O=etcd/CN=first/CN=żółw" -addext "subjectAltName=…"`.

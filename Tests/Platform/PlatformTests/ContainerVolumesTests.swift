@@ -1,6 +1,7 @@
 import Testing
 
 @testable import EtcdPlatform
+@testable import EtcdPlatformCore
 
 struct ContainerVolumesTests {
     private let volumes = ContainerVolumes(

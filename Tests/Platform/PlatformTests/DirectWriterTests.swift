@@ -3,6 +3,7 @@ import TestSupport
 import Testing
 
 @testable import EtcdPlatform
+@testable import EtcdPlatformCore
 
 @Suite struct DirectWriterTests {
     private static let block = DirectWriter.blockBytes

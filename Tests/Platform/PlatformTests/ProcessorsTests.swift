@@ -1,6 +1,7 @@
 import Testing
 
 @testable import EtcdPlatform
+@testable import EtcdPlatformCore
 
 @Suite struct ProcessorsTests {
     @Test func `processors are counted by the mask and the control group's share`() {

@@ -4,6 +4,7 @@ import TestSupport
 import Testing
 
 @testable import EtcdPlatform
+@testable import EtcdPlatformCore
 
 @Suite struct SpaceReturnTests {
     @Test func `the space of a removed file is returned in steps, unless somebody has it open`() throws {

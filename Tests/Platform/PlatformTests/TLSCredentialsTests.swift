@@ -3,6 +3,7 @@ import TestSupport
 import Testing
 
 @testable import EtcdPlatform
+@testable import EtcdPlatformCore
 
 @Suite struct TLSCredentialsTests {
     let certificates: TestCertificates

@@ -3,6 +3,7 @@ import EtcdBase
 import TestSupport
 
 @testable import EtcdPlatform
+@testable import EtcdPlatformCore
 
 /// One end of a connection with TLS: sends what it is given and keeps what it receives.
 final class TLSEnd: EventHandler {

@@ -4,6 +4,7 @@ import TestSupport
 import Testing
 
 @testable import EtcdPlatform
+@testable import EtcdPlatformCore
 
 @Suite struct TLSLayerTests {
     let certificates: TestCertificates

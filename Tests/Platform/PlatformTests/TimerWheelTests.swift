@@ -2,6 +2,7 @@ import EtcdBase
 import Testing
 
 @testable import EtcdPlatform
+@testable import EtcdPlatformCore
 
 private final class Recorder: TimerHandler {
     var fired: [UInt64] = []

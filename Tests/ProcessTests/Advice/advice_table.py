@@ -15,7 +15,8 @@ SHARED = r"Advice\.replaceMember|Self\.advice\b|\badvice\.\w+|\.advice\(|\\\(res
 OF_A_START = rf"{COMMAND}|--[a-z][a-z-]+|{SHARED}"
 OF_DOCTOR = rf"{COMMAND}|Finding\(.*commands: "
 SOURCES = {
-    "Member/Member/Start/*.swift": OF_A_START,
+    "Member/MemberStart/*.swift": OF_A_START,
+    "Member/Member/EtcdProgram.swift": OF_A_START,
     "Member/DataFiles/*.swift": OF_A_START,
     "Core/EtcdBase/Advice.swift": OF_A_START,
     "Core/Storage/WAL/WALError.swift": OF_A_START,

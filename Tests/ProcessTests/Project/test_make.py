@@ -58,7 +58,7 @@ def test_the_build_of_one_test_target_has_only_what_it_imports(tmp_path):
     done = run("swift", "package", "--scratch-path", tmp_path, "dump-package", ETCD_ONLY_TEST_TARGET="LeaseTests")
     assert done.returncode == 0, done.stderr
     targets = {target["name"] for target in json.loads(done.stdout)["targets"] if target["type"] != "system"}
-    assert targets == {"LeaseTests", "Lease", "Storage", "EtcdWire", "EtcdBase"}
+    assert targets == {"LeaseTests", "Lease", "Storage", "EtcdWire", "EtcdWireAdmin", "EtcdWireCore", "EtcdBase"}
 
 
 def test_scripts_and_tests_read_the_same_releases():

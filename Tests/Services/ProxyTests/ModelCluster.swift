@@ -2,6 +2,7 @@ import EtcdBase
 import EtcdWire
 
 @testable import Proxy
+@testable import ProxySetup
 
 typealias WatchRequest = Etcdserverpb.WatchRequest
 typealias WatchResponse = Etcdserverpb.WatchResponse

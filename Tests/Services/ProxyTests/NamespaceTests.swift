@@ -3,6 +3,7 @@ import EtcdWire
 import Testing
 
 @testable import Proxy
+@testable import ProxySetup
 
 @Suite struct NamespaceTests {
     private let namespace = Namespace("app/")

@@ -7,6 +7,7 @@ import TestSupport
 import Testing
 
 @testable import Proxy
+@testable import ProxySetup
 
 /// Plain requests of a client on a socket pair, through the proxy's pages, to a member that the test plays.
 @Suite struct PlainRequestTests {
@@ -50,7 +51,7 @@ import Testing
             let metrics = ProxyMetrics()
             channel = Channel(loop, source.client)
             let directory = MemberDirectory(channel, source, OwnAddresses([]), metrics: metrics, logger: .silent)
-            var times = ReverseProxy.Times()
+            var times = ForwardingTimes()
             times.dial = .milliseconds(100)
             let reverse = ReverseProxy(directory, loop, .plain, times, connections, metrics: metrics)
             pages = ProxyPages(ProxySettings(mode: .http, listenURLs: [], members: source), metrics, reverse)

@@ -3,6 +3,7 @@ import Testing
 
 @testable import CommandLine
 @testable import Proxy
+@testable import ProxySetup
 
 @Suite struct ProxySettingsTests {
     private func settings(_ given: [String: String]) throws(UsageError) -> ProxySettings {

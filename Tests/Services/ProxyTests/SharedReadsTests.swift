@@ -2,6 +2,7 @@ import EtcdBase
 import Testing
 
 @testable import Proxy
+@testable import ProxySetup
 
 @Suite struct SharedReadsTests {
     private func key(_ text: String, caller: UInt64 = 1) -> ReadKey { ReadKey(caller: caller, request: Bytes(text)) }

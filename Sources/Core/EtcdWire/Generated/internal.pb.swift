@@ -1,5 +1,7 @@
 // Generated from the .proto files by wire-generator; `make generate` updates it.
 import EtcdBase
+import EtcdWireAdmin
+import EtcdWireCore
 
 extension Etcdserverpb {
     @usableFromInline

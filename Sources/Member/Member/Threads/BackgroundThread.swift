@@ -1,5 +1,6 @@
 import Cluster
 import CommandLine
+import DataFiles
 import EtcdBase
 import EtcdHTTP
 import EtcdPlatform

@@ -1,3 +1,4 @@
+import DataFiles
 import EtcdBase
 import EtcdPlatform
 import Peer

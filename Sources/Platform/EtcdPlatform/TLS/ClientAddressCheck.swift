@@ -81,3 +81,13 @@ final class ClientAddressCheck {
         "tls: the client's address \(address.hostText) matches none of its certificate's hosts (\(TLSFailure.shortened(hosts.text)))"
     }
 }
+
+extension TLSContext {
+    package convenience init(_ role: Role, _ settings: TLSSettings) throws(TLSError) {
+        try self.init(role, settings) { address, certificate, loop, done in
+            let check = ClientAddressCheck(address, certificate)
+            check.begin(on: loop, then: done)
+            return check
+        }
+    }
+}

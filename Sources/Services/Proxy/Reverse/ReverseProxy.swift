@@ -8,17 +8,6 @@ import EtcdPlatform
 /// Decides which member a request goes to, and keeps connections for the next ones. Leaves each exchange to `ForwardedRequest`. Loop's
 /// thread.
 final class ReverseProxy {
-    /// Times of the flags `--proxy-…`.
-    struct Times: Sendable, Equatable {
-        var dial = Interval.seconds(1)
-        /// For an answer, and between its pieces; nil: any time, as long polls need it.
-        var read: Interval?
-        var write = Interval.seconds(5)
-
-        /// The defaults are extended on a slow link. Times that the user has changed are not.
-        var isBuiltIn: Bool { self == Times() }
-    }
-
     /// Of the connections to members.
     struct Connections: Sendable {
         /// For endpoints without a scheme.
@@ -31,7 +20,7 @@ final class ReverseProxy {
 
     let directory: MemberDirectory
     let metrics: ReverseMetrics
-    let times: Times
+    let times: ForwardingTimes
     unowned var server: HTTPServer!
     let context: HTTP1ClientContext
     let connections: Connections
@@ -41,7 +30,9 @@ final class ReverseProxy {
     private var runningCounts: [String: Int] = [:]
     private static let idleMaxPerMember = 128
 
-    init(_ directory: MemberDirectory, _ loop: EventLoop, _ dialer: Dialer, _ times: Times, _ connections: Connections, metrics: ProxyMetrics) {
+    init(
+        _ directory: MemberDirectory, _ loop: EventLoop, _ dialer: Dialer, _ times: ForwardingTimes, _ connections: Connections, metrics: ProxyMetrics
+    ) {
         self.directory = directory
         self.times = times
         self.connections = connections

@@ -1,0 +1,2 @@
+// `ClusterCore` is the optimized part of this module.
+@_exported import ClusterCore

@@ -1,0 +1,2 @@
+// `MemberStart` is the part of this module that a release does not optimize.
+@_exported import MemberStart

@@ -1,0 +1,2 @@
+// `EtcdPlatformCore` is the optimized part of this module.
+@_exported import EtcdPlatformCore

@@ -1,0 +1,2 @@
+// `ProxySetup` is the part of this module that a release does not optimize.
+@_exported import ProxySetup

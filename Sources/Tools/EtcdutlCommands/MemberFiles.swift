@@ -1,0 +1,65 @@
+import DataFiles
+import EtcdBase
+import EtcdPlatform
+import EtcdWire
+import Offline
+import Storage
+import StoreV2
+
+/// The files of a member, ours or a Go one, for tools that read them and change nothing. The member may run, unless `lock` is held.
+package struct MemberFiles {
+    let snap: String
+    package let log: String
+
+    /// `log`: empty for the place inside the data directory.
+    package init(_ directory: String, log: String) throws(ToolError) {
+        snap = "\(directory)/member/snap"
+        self.log = log.isEmpty ? "\(directory)/member/wal" : log
+        do throws(WALFileError) { if try WALReader.exists(self.log) { return } } catch { throw ToolError("\(error)") }
+        throw ToolError("there is no log in \(self.log): \(directory) is not the data directory of a member, or its log is elsewhere (--wal-dir)")
+    }
+
+    /// Our database. A Go member has none.
+    package var database: String? { DatabaseChoice.current(in: snap, log: log) == "\(snap)/lmdb" ? "\(snap)/lmdb" : nil }
+
+    /// Keeps a member from running as long as the result lives. Waits for one that is still stopping.
+    package func lock(timeout: Interval) throws(ToolError) -> FileDescriptor {
+        let limit = Clock.now + timeout
+        let waker = Waker()
+        while true {
+            do throws(FileError) {
+                let newest = try Files.list(log).compactMap { WALSegmentName(fileName: $0) }.max()
+                let segment = try FileDescriptor("\(log)/\(newest?.description ?? "")", .write)
+                if try segment.lockExclusively() { return segment }
+            } catch { throw ToolError("\(error)") }
+            guard Clock.now < limit else {
+                throw ToolError("a member runs on \(log). Stop it, or use `etcdctl snapshot save`, which copies the data of a running member")
+            }
+            waker.park(until: Clock.now + .milliseconds(100))
+        }
+    }
+
+    /// The newest `.snap` file, and the log after it.
+    package func readLog() throws(ToolError) -> WALReader.Recovered {
+        var attemptsLeft = 5
+        while true {
+            do throws(WALFileError) {
+                return try WALReader.recover(log, snapshots: SnapFiles(snap), use: .inspection) { notice in
+                    Logger.tool.warn("write-ahead log", ["notice": .string(notice)])
+                }
+            } catch {
+                // A running member may be writing the last record, or removing a segment that it no longer needs.
+                attemptsLeft -= 1
+                if attemptsLeft == 0 { throw ToolError("\(error)") }
+            }
+        }
+    }
+
+    /// The v2 store of a `.snap` file; an empty one if there is none.
+    package static func v2Store(_ snapshot: RaftSnapshot?) throws(ToolError) -> V2Store {
+        let text = snapshot?.data ?? Bytes()
+        do throws(JSONError) { return try V2Store(snapshot: text.span) } catch {
+            throw ToolError("the v2 store in \(snapshot?.name.description ?? "") cannot be read: \(error)")
+        }
+    }
+}

@@ -16,6 +16,7 @@ from etcdtest.cluster import Cluster
 from etcdtest.machine import memory_limit
 from etcdtest.rpc import Client, kv, watch
 from etcdtest.server import Server
+from etcdtest.slowdisk import slow_syncs
 from etcdtest.waiting import PATIENCE, until
 
 MIB = 1 << 20
@@ -84,12 +85,13 @@ def test_slow_json_watchers_share_the_text_of_a_large_event():
         assert list(pool.map(read_slowly, responses)) == [True] * 100
 
 
-def test_a_burst_of_large_puts_through_all_members_kills_none():
+def test_large_puts_do_not_fill_the_memory_of_a_follower_with_a_slow_disk():
     with Cluster(["ours"] * 3) as cluster, contextlib.ExitStack() as limits:
         for member in cluster.members:
-            limits.enter_context(memory_limit(member, 80 * MIB))
-        cluster.start()
-        request = kv.PutRequest(key=b"large", value=LARGE)
-        pending = [member.client.unary("Put").future(request, timeout=PATIENCE) for _ in range(70) for member in cluster.members]
-        assert len({each.result().header.revision for each in pending}) == 210
+            limits.enter_context(memory_limit(member, 96 * MIB))
+        leader = cluster.start().leader()
+        with slow_syncs(cluster.followers()[:1], 2.0):
+            for _ in range(200):
+                leader.put(b"large", LARGE)
+        assert len(cluster.running()) == 3, cluster.tails()
         cluster.same_hash()

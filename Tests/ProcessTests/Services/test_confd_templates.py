@@ -307,3 +307,22 @@ def test_a_template_within_the_limits_is_rendered(confd):
     deepest = "{{$l := list}}{{range 499}}{{$l = list $l}}{{end}}{{len (print $l)}} {{len (toJson (fromJson (toJson $l)))}} {{len (toYaml $l)}}"
     countdown = '{{define "t"}}{{if .}}{{template "t" sub . 1}}{{else}}' + deepest + '{{end}}{{end}}{{template "t" 990}}'
     confd.check({countdown: "1000 1000 1001", "{{if 0}}" + "{{else if 0}}" * 5000 + "{{else}}last{{end}}": "last"})
+
+
+def nested_groups(depth):
+    return "{{regexMatch `" + "(" * depth + "a" + ")" * depth + "` `a`}}"
+
+
+def chain_of_includes():
+    """Each file includes the next one from inside its deepest block."""
+    files = {f"parts/{number}": "{{if 1}}" * 150 + f"{{{{include `parts/{number + 1}`}}}}" + "{{end}}" * 150 for number in range(10)}
+    return {**files, "parts/10": "last"}
+
+
+def test_the_deepest_regular_expression_and_include_fit_the_stack(confd):
+    confd.check({nested_groups(100): "true", "{{include `parts/1`}}": "last"}, files=chain_of_includes())
+
+
+def test_a_deeper_regular_expression_or_include_is_refused(confd):
+    table = {nested_groups(20_000): "nested more than 100 deep", "{{include `parts/0`}}": "more than 10 deep"}
+    confd.check_failures(table, files=chain_of_includes())

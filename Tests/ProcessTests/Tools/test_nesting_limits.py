@@ -1,6 +1,6 @@
 """Input at a nesting limit fits the stack of the shipped programs, whose less optimized modules need more of it. Deeper input is rejected.
 
-The limits of templates, metad and export files are tested with those programs' other messages.
+The limits of templates and export files, are tested with those programs' other messages.
 """
 
 import json
@@ -12,6 +12,7 @@ import pytest
 
 from etcdtest import paths
 from etcdtest.confd import Confd
+from etcdtest.metad import YAML, Metad
 from etcdtest.rpc import Client
 from etcdtest.server import Server
 from etcdtest.waiting import PATIENCE
@@ -57,6 +58,19 @@ def test_confd_rejects_a_resource_that_is_nested_too_deeply(confd: Confd) -> Non
     for value in (lists(FAR_TOO_DEEP), "{a = " * FAR_TOO_DEEP):
         confd.resource("deep", more=f"keys = {value}\n")
         assert "nested more than 64 deep" in confd.once(status=1)
+
+
+def test_metad_serves_its_deepest_path_in_every_format() -> None:
+    client = "127.0.0.11"
+    with Metad() as metad:
+        metad.loaded().write("PUT", "/v1/data" + "/a" * 128, "last")
+        metad.write("PUT", "/v1/rule", {client: [{"path": "/", "mode": 1}]})
+        assert metad.get(client, "/").body.count(b"{") == 128
+        for form in (YAML, "text/plain"):
+            assert metad.get(client, "/", accept=form).body.endswith(b"last\n")
+        assert metad.manage("PUT", "/v1/data" + "/b" * 129, "last").status == 400
+        metad.write("DELETE", "/v1/data/a")
+        assert metad.manage("GET", "/v1/data/a").status == 404
 
 
 def test_a_member_rejects_a_configuration_file_that_is_nested_too_deeply(tmp_path: pathlib.Path) -> None:

@@ -61,7 +61,7 @@ let modules: [(layer: Int, optimization: Optimization, name: String, dependencie
     (6, .speed, "MVCC", ["EtcdBase", "EtcdWire", "Storage", "CEtcdSystem"]),
     (6, .speed, "Lease", ["EtcdBase", "EtcdWire", "Storage"]),
     (6, .speed, "Auth", ["EtcdBase", "EtcdWire", "Storage", "CEtcdOpenSSL", "CCrypt"]),
-    (6, .speed, "StoreV2", ["EtcdBase", "EtcdWire", "Storage"]),
+    (6, .size, "StoreV2", ["EtcdBase", "EtcdWire", "Storage"]),
     (6, .speed, "Exploration", ["EtcdBase", "Raft"]),
     (6, .speed, "DataFiles", ["EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "CEtcdSystem"]),
     (6, .speed, "EtcdClientCore", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdCoordination", "EtcdHTTP"]),
@@ -78,7 +78,7 @@ let modules: [(layer: Int, optimization: Optimization, name: String, dependencie
     (7, .size, "Metad", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Service", "CEtcdSystem", "CYAML"]),
     (7, .none, "Discovery", ["EtcdBase", "EtcdWire", "EtcdPlatform", "CommandLine", "EtcdClientCore", "MemberFlags", "CEtcdSystem"]),
     (7, .none, "Pods", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "Archives", "Kubernetes", "Service", "CEtcdSystem"]),
-    (8, .speed, "APIV2", ["EtcdBase", "EtcdWire", "EtcdHTTP", "Cluster", "Auth", "StoreV2"]),
+    (8, .size, "APIV2", ["EtcdBase", "EtcdWire", "EtcdHTTP", "Cluster", "Auth", "StoreV2"]),
     (8, .speed, "StateMachine", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2"]),
     (
         8, .none, "Console",
@@ -98,7 +98,7 @@ let modules: [(layer: Int, optimization: Optimization, name: String, dependencie
             "CEtcdSystem",
         ]
     ),
-    (9, .speed, "Safeguards", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Auth", "StoreV2", "StateMachine"]),
+    (9, .size, "Safeguards", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Auth", "StoreV2", "StateMachine"]),
     (
         9, .none, "ProxySetup",
         [

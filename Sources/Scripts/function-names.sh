@@ -9,17 +9,16 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
 # Of several names for one address, the shortest is usually the best known: `read`, and not `__libc_read`.
-# A protocol witness (TW) of a few bytes is a jump, which no stack shows.
-readelf --symbols --wide "$1" | awk '$4 == "FUNC" && $3 != 0 && !($NF ~ /^\$s.*TW$/ && $3 ~ /^1?[0-9]$/) { print $2, length($NF), $NF }' |
+# A protocol witness (TW) or a closure's forwarder (TA) of a few bytes ends in a jump, so no stack shows it.
+readelf --symbols --wide "$1" | awk '$4 == "FUNC" && $3 != 0 && !($NF ~ /^\$s.*T[WA]$/ && $3 ~ /^1?[0-9]$/) { print $2, length($NF), $NF }' |
     sort -k1,1 -k2,2n -k3,3 | awk '!address[$1]++ && !name[$3]++ { print $3 }' >"$work/kept"
 swift demangle --simplified <"$work/kept" >"$work/swift"
 c++filt --no-params <"$work/swift" >"$work/readable"
 # In the list of new names, `#` would begin a comment.
-# The compiler's accessors and helpers for types, and its forwarders for closures, get no name. They return at once, and their names would take 4 % of
-# the file.
+# The compiler's accessors and helpers for types get no name. They return at once, and their names would take 3 % of the file.
 generated='type metadata accessor|(lazy protocol|base) witness table accessor|associated (type|conformance)|variable initialization expression'
 generated="$generated|(assign|initialize|initializeBuffer)With|(get|store|destructiveInject)EnumTag|destructiveProjectEnumData"
-generated="$generated|instantiation function|partial apply"
+generated="$generated|instantiation function"
 paste -d ' ' "$work/kept" "$work/readable" | tr -d '#' | grep -vE "^[^ ]+ ($generated)" >"$work/renamed"
 cut -d ' ' -f 1 "$work/renamed" >"$work/named"
 

@@ -56,7 +56,7 @@ import Testing
         let rare = ["EtcdWireAdmin", "EtcdPlatform"]
         for name in try servers.union(needed(by: "EtcdClientCore")).subtracting(table.systemLibraries).subtracting(rare) {
             let module = try #require(table.modules.first { $0.name == name })
-            #expect(module.optimization == "speed", "\(name)")
+            #expect(module.optimization == (["StoreV2", "APIV2", "Safeguards"].contains(name) ? "size" : "speed"), "\(name)")
         }
     }
 

@@ -25,13 +25,14 @@ extension ReplicatedState {
         return cost > 0 && (!alarms.isEmpty || !fits(cost)) ? cost : nil
     }
 
+    @inline(__always)
     package func fitsQuota(_ cost: Int64) -> Bool { quotaUse.fitsQuota(cost) }
 
     @inline(__always)
     package var quotaUse: QuotaUse {
         QuotaUse(
             quotaBytes: configuration.quotaBytes, dataBytes: store.backend.dataBytes, fileBytes: store.backend.sizeBytes,
-            bytesInUse: store.backend.sizeInUseBytes, defragmentsByItself: configuration.defragmentsByItself)
+            defragmentsByItself: configuration.defragmentsByItself)
     }
 
     /// `--auto-compaction-retention` has given up the history before this revision. Nil: all of that is compacted.

@@ -24,10 +24,8 @@ func write(_ text: String, to path: String) {
     guard unsafe fputs(text, file) >= 0, unsafe fclose(file) == 0 else { fatalError("cannot write \(path)") }
 }
 
-/// The files whose messages no read, write, watch, lease or lock uses.
-let administrativeFiles: Set<String> = [
-    "auth.proto", "cluster.proto", "health.proto", "maintenance.proto", "membership.proto", "site.proto", "usage.proto",
-]
+/// The files whose messages no read, search, write, watch, lease or lock uses.
+let administrativeFiles: Set<String> = ["auth.proto", "cluster.proto", "health.proto", "maintenance.proto", "membership.proto", "site.proto"]
 
 /// The module that gets the file's messages, and the modules that it imports for them.
 func module(of file: ProtoFileDescriptor) -> (name: String, imports: [String]) {

@@ -17,7 +17,8 @@ enum PGPKeyMath {
 
     private static func der(tag: UInt8, _ content: [UInt8]) -> [UInt8] {
         let length = [16, 8, 0].map { UInt8(truncatingIfNeeded: content.count >> $0) }.drop { $0 == 0 }
-        return [tag] + (content.count < 0x80 ? [UInt8(content.count)] : [0x80 | UInt8(length.count)] + length) + content
+        guard content.count >= 0x80 else { return [tag, UInt8(content.count)] + content }
+        return [tag, 0x80 | UInt8(length.count)] + Array(length) + content
     }
 
     /// With the padding of PKCS #1 v1.5, which is OpenSSL's default.

@@ -10,6 +10,8 @@ struct SpaceFacts {
     let alarms: Alarms
     let membership: Membership
     let use: QuotaUse
+    /// The part of the file that holds data.
+    let bytesInUse: Int64
     let isCompacting: Bool
     let compactRevision: Int64
     let expiredRevision: Int64?
@@ -25,6 +27,7 @@ struct SpaceFacts {
         alarms = state.alarms
         membership = state.membership
         use = state.quotaUse
+        bytesInUse = state.store.backend.sizeInUseBytes
         isCompacting = state.store.isCompacting
         compactRevision = state.store.compactRevision
         expiredRevision = state.expiredRevision

@@ -182,7 +182,7 @@ package struct SpaceTracking<Write> {
     private func needToShrink(_ facts: SpaceFacts, isDiskLow: Bool) -> AutoDefragmenter.Need {
         let quota: Int64 = facts.use.quotaBytes
         return AutoDefragmenter.Need(
-            fileBytes: facts.use.fileBytes, bytesInUse: facts.use.bytesInUse, quotaBytes: quota,
+            fileBytes: facts.use.fileBytes, bytesInUse: facts.bytesInUse, quotaBytes: quota,
             isInTheWay: quota > 0 && !facts.use.fitsFile(alarms.roomToDisarm(quota: facts.use.quotaBytes)), isDiskLow: isDiskLow)
     }
 

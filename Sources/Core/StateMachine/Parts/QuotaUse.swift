@@ -5,8 +5,6 @@ package struct QuotaUse {
     /// What counts for the quota.
     package let dataBytes: Int64
     package let fileBytes: Int64
-    /// The part of the file that holds data.
-    package let bytesInUse: Int64
     package let defragmentsByItself: Bool
 
     /// No gaps matter in a file of this size.
@@ -14,6 +12,7 @@ package struct QuotaUse {
 
     /// Whether a write that adds about `cost` bytes stays within the quota. The file may grow to twice the quota: large values leave gaps that
     /// only small ones can fill.
+    @inline(__always)
     package func fitsQuota(_ cost: Int64) -> Bool {
         // A burst of writes can take the file past a small quota's limit sooner than the member can shrink it.
         let grace: Int64 = defragmentsByItself ? 64 << 20 : 0

@@ -1,6 +1,5 @@
 // Generated from the .proto files by wire-generator; `make generate` updates it.
 import EtcdBase
-import EtcdWireCore
 
 extension Usagepb {
     package struct Scope: WireMessage {

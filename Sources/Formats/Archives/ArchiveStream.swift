@@ -56,6 +56,16 @@ final class ArchiveStream {
         return try take(buffer[position..<position + count].firstIndex(of: 0x0A).map { $0 + 1 - position } ?? count)
     }
 
+    /// Offers the complete lines of the next piece to `decode`, and takes them unless it returns nil. The end of the stream is never offered.
+    func wholeLines(decodedBy decode: (RawSpan) -> [UInt8]?) throws(ArchiveError) -> [UInt8]? {
+        guard try fill(Self.pieceBytes) == Self.pieceBytes, let last = buffer[position..<position + Self.pieceBytes].lastIndex(of: 0x0A) else {
+            return nil
+        }
+        guard let bytes = decode(buffer.rawSpan.extracting(position..<last + 1)) else { return nil }
+        position = last + 1
+        return bytes
+    }
+
     /// All that is left; nil if that is more than `bytesMax`.
     func rest(bytesMax: Int, expected: Int = 0) throws(ArchiveError) -> [UInt8]? {
         var bytes: [UInt8] = []

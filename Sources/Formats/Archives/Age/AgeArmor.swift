@@ -18,6 +18,7 @@ enum AgeArmor {
         var isDone = false
         return ArchiveStream(name: input.name) { () throws(ArchiveError) in
             guard !isDone else { return nil }
+            if let bytes = try input.wholeLines(decodedBy: plainLines) { return bytes }
             var digits: [UInt8] = []
             while !isDone, digits.count < ArchiveStream.pieceBytes {
                 let line = try line(input)
@@ -28,6 +29,13 @@ enum AgeArmor {
             guard digits.count.isMultiple(of: 4), let bytes = Base64.decode(digits) else { throw input.damaged("its armor is not base64") }
             return bytes
         }
+    }
+
+    /// Nearly all of a long file is lines of digits alone, which need not be read one by one. Nil if the text has anything else, or ends in the
+    /// middle of a group of digits.
+    private static func plainLines(_ text: RawSpan) -> [UInt8]? {
+        guard let bytes = Base64.decode(text, ignoresLineEnds: true), !bytes.isEmpty, bytes.count.isMultiple(of: 3) else { return nil }
+        return bytes
     }
 
     private static func line(_ input: ArchiveStream) throws(ArchiveError) -> ArraySlice<UInt8> {

@@ -92,10 +92,10 @@ extension JSONCall: CallTranslation {
 
     func send(_ call: TranslatedCall, _ message: Bytes, rest: Bytes?) -> Int {
         do throws(GRPCStatus) {
-            let text = try part(message, rest: rest)
+            let (text, shared) = try part(message, rest: rest)
             // Without this header, nginx holds the messages of a stream back until its buffer is full.
             if !call.hasBegunResponse { call.beginResponse(fields, headers: [("X-Accel-Buffering", "no")]) }
-            return call.write(message: text)
+            return call.write(message: text, shared: shared)
         } catch {
             call.refuse(error)
             return 0

@@ -69,12 +69,30 @@ final class JSONCall {
     /// For one long answer of a unary call. Nil: it can only be translated at once.
     func longAnswer() -> LongAnswerText? { [.range, .deleteRange, .txn].contains(route.method) ? LongAnswerText(route.method, writer()) : nil }
 
-    /// One message of a stream, in one or two parts.
-    func part(_ message: Bytes, rest: Bytes?) throws(GRPCStatus) -> Bytes {
-        guard let rest, rest.count >= SharedEventText.eventBytesMin else { return try line(message, rest: rest) }
-        if let text = longTranslations.lastEvents.find(head: message, events: rest, bytesAreText: bytesAreText) { return text }
-        let text: Bytes = try line(message, rest: rest)
-        longTranslations.lastEvents.store(text, head: message, events: rest, bytesAreText: bytesAreText)
+    /// One message of a stream, in one or two parts. The second part of the text may be shared with other streams.
+    func part(_ message: Bytes, rest: Bytes?) throws(GRPCStatus) -> (text: Bytes, shared: Bytes?) {
+        guard route.method == .watch, let rest, rest.count >= SharedEventText.eventBytesMin, Self.isHeadWithoutEvents(message) else {
+            return (try line(message, rest: rest), nil)
+        }
+        // The two parts are responses by themselves. Their lines are joined where the first one ends and the second one begins.
+        let head: Bytes = try line(message, rest: nil)
+        var text = ByteBuffer(capacity: head.count)
+        text.append(head.slice(0, count: head.count - "}}\n".utf8.count).span)
+        text.append(",")
+        return (Bytes(text.freeze()), try self.text(ofEvents: rest))
+    }
+
+    private static func isHeadWithoutEvents(_ message: Bytes) -> Bool {
+        guard let response = try? Etcdserverpb.WatchResponse(decoding: message) else { return false }
+        return response.header != nil && response.events.isEmpty
+    }
+
+    private func text(ofEvents events: Bytes) throws(GRPCStatus) -> Bytes {
+        if let text = longTranslations.lastEvents.find(events, bytesAreText: bytesAreText) { return text }
+        let whole: Bytes = try line(events, rest: nil)
+        let start: Int = #"{"result":{"#.utf8.count
+        let text: Bytes = whole.slice(start, count: whole.count - start)
+        longTranslations.lastEvents.store(text, of: events, bytesAreText: bytesAreText)
         return text
     }
 

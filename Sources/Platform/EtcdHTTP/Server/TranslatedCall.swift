@@ -104,19 +104,19 @@ package struct TranslatedCall {
 
     /// Adds to the response, which ends with this if the call has ended. Returns the stream's queued bytes.
     @discardableResult
-    package func write(_ text: Bytes) -> Int {
+    package func write(_ text: Bytes, shared: Bytes? = nil) -> Int {
         guard let connection = stream.connection else { return 0 }
         // An empty chunk would end the response.
-        if !text.isEmpty { server.enqueue(stream, connection, Outgoing(head: text, shared: nil, prefixed: false)) }
+        if !text.isEmpty { server.enqueue(stream, connection, Outgoing(head: text, shared: shared, prefixed: false)) }
         if case .http2(let session) = connection.state { session.resume(stream) }
         connection.needsFlush()
         return stream.queuedBytes
     }
 
     /// The same for a message of a stream.
-    package func write(message text: Bytes) -> Int {
+    package func write(message text: Bytes, shared: Bytes? = nil) -> Int {
         server.calls.sentMessages(1, stream.method)
-        return write(text)
+        return write(text, shared: shared)
     }
 
     /// The end of a stream that has begun. A WebSocket closes by `code`.

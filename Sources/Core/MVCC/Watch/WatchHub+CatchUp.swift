@@ -161,7 +161,8 @@ extension WatchHub {
                 guard record.next <= lastMain else { continue }
                 let variant = record.options.variant
                 if !sets[variant].isMade, outputs.events.count < bytesMax {
-                    sets[variant] = makeSet(selector, variant: variant, rows, store, into: &outputs)
+                    let start: Int64 = earliestNeed(from: watcher, variant: variant)
+                    sets[variant] = makeSet(selector, variant: variant, historyStart: start, rows, store, into: &outputs)
                 }
                 let set = sets[variant]
                 var mark = set.firstMark
@@ -182,6 +183,18 @@ extension WatchHub {
             forgetMatches(of: selector)
         }
         scratch.endDelivery()
+    }
+
+    /// The first revision that this watcher, or a later one of its selector and variant, needs. A set that began earlier could be cut off before
+    /// any of them gets an event, in every slice.
+    private func earliestNeed(from first: UInt32, variant: Int) -> Int64 {
+        var (watcher, earliest): (UInt32, Int64) = (first, .max)
+        while watcher != Self.none {
+            let record: Watcher = watchers[Int(watcher)]
+            if record.options.variant == variant { earliest = min(earliest, record.next) }
+            watcher = record.nextInSlice
+        }
+        return earliest
     }
 
     /// The watcher gets the events from `revision` on in a later slice. If that revision alone does not fit into the memory, the watcher is cancelled

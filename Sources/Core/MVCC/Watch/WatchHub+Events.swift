@@ -30,9 +30,11 @@ extension WatchHub {
         scratch.marks.removeAll(keepingCapacity: true)
     }
 
-    /// The events of one variant for the selector's matches.
+    /// The events of one variant for the selector's matches. `historyStart` is the first revision to read from the history, or nil for
+    /// new events.
     mutating func makeSet(
-        _ selector: UInt32, variant: Int, _ changes: borrowing ChangeSet, _ store: borrowing Store, into outputs: inout WatchOutputs
+        _ selector: UInt32, variant: Int, historyStart: Int64?, _ changes: borrowing ChangeSet, _ store: borrowing Store,
+        into outputs: inout WatchOutputs
     ) -> EventSet {
         let isFull = variant & 4 != 0
         var set = EventSet(isMade: true, firstMark: scratch.marks.count)
@@ -43,6 +45,7 @@ extension WatchHub {
             let change = scratch.matches[Int(match)].change
             match = scratch.matches[Int(match)].next
             guard variant & (changes.changes[Int(change)].isDelete ? 2 : 1) == 0 else { continue }
+            if let historyStart, changes.changes[Int(change)].revision.main < historyStart { continue }
             if isFull, Self.isPreviousCompacted(changes.changes[Int(change)], store) { set.lacksPrevious = true }
             let known = isFull ? scratch.fullEvents[Int(change)] : scratch.plainEvents[Int(change)]
             if known.isEmpty || (!scratch.chosen.isEmpty && Int(known.offset) != set.end) { isAdjacent = false }
@@ -58,7 +61,7 @@ extension WatchHub {
         while place < set.count {
             if outputs.events.count > checkedBytes, !isAdjacent {
                 checkedBytes = .max
-                shorten(&set, encoded: place, isFull: isFull, changes, store)
+                shorten(&set, encoded: place, isFull: isFull, isLive: historyStart == nil, changes, store)
                 continue
             }
             let change = Int(scratch.chosen[place])
@@ -72,10 +75,12 @@ extension WatchHub {
     }
 
     /// Leaves revisions out if the events that are not encoded yet do not fit into the memory. The events of one revision stay together, so the set
-    /// becomes empty if its first revision does not fit.
+    /// becomes empty if its first revision does not fit. Events from the history are always split, because a proxy may have less memory.
     @inline(never)
-    private mutating func shorten(_ set: inout EventSet, encoded: Int, isFull: Bool, _ changes: borrowing ChangeSet, _ store: borrowing Store) {
-        if limits.freeMemory.fitsResponse(eventBytes(encoded..<set.count, isFull: isFull, changes, store)) { return }
+    private mutating func shorten(
+        _ set: inout EventSet, encoded: Int, isFull: Bool, isLive: Bool, _ changes: borrowing ChangeSet, _ store: borrowing Store
+    ) {
+        if isLive, limits.freeMemory.fitsResponse(eventBytes(encoded..<set.count, isFull: isFull, changes, store)) { return }
         let main: Int64 = changes.changes[Int(scratch.chosen[encoded])].revision.main
         var (start, end): (Int, Int) = (encoded, encoded)
         while start > 0, changes.changes[Int(scratch.chosen[start - 1])].revision.main == main { start -= 1 }

@@ -49,7 +49,7 @@ extension WatchHub {
                 let record = watchers[Int(watcher)]
                 let variant = record.options.variant
                 if !sets[variant].isMade, outputs.events.count < bytesMax {
-                    sets[variant] = makeSet(selector, variant: variant, changes, store, into: &outputs)
+                    sets[variant] = makeSet(selector, variant: variant, historyStart: nil, changes, store, into: &outputs)
                 }
                 let set = sets[variant]
                 let isIncomplete: Bool = !set.isMade || set.lacksPrevious || set.omittedFrom != nil

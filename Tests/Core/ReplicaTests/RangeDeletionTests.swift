@@ -39,9 +39,10 @@ import Testing
         #expect(entriesAfter == entries)
     }
 
-    @Test func `only one branch of a transaction counts`() throws {
+    @Test func `only the branch that is taken counts, and each of its keys once`() throws {
         var member = try Self.filled()
-        let either = Etcdserverpb.TxnRequest.with { ($0.success, $0.failure) = ([Self.operation("a", to: "b")], [Self.operation("b", to: "c")]) }
+        let overlapping = [("a5", "b"), ("a", "a7"), ("a", "b"), ("a1", "a2"), ("c", "\0")].map { Self.operation($0, to: $1) }
+        let either = Etcdserverpb.TxnRequest.with { ($0.success, $0.failure) = (overlapping, [Self.operation("a", to: "c")]) }
         let ticket = member.send(.txn, either)
         let answer = try member.answer(ticket, Etcdserverpb.TxnResponse.self)
         #expect(answer?.succeeded == true)

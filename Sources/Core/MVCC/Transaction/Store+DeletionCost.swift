@@ -5,38 +5,49 @@ import EtcdWire
 extension Store {
     /// Returns 0 for a single key, which costs no more than a put.
     package func deletionBytes(_ request: Etcdserverpb.DeleteRangeRequest.View, in message: RawSpan) -> Int {
+        guard !request.rangeEnd.isEmpty else { return 0 }
         var sample = KeySample()
-        let keys: Int = deletedKeys(request, in: message, &sample)
+        let keys: Int = count(BorrowedKeyRange(message.subscripted(request.key), message.subscripted(request.rangeEnd)), &sample)
         return sample.deletionBytes(keys: keys)
     }
 
-    /// The same for the branches of a transaction that delete the most keys.
-    package func deletionBytes(_ plan: borrowing TxnPlan, in message: RawSpan) -> Int {
-        var sample = KeySample()
-        let keys: Int = deletedKeys(plan, level: 0, in: message, &sample)
-        return sample.deletionBytes(keys: min(keys, keyCount))
+    /// The same for a transaction. Below `exactFromBytes`, the result is an upper bound. Otherwise only the branches count that the transaction
+    /// would take now, and a key counts once.
+    package func deletionBytes(_ plan: inout TxnPlan, in message: RawSpan, exactFromBytes: Int) -> Int {
+        var (sample, keys): (KeySample, Int) = (KeySample(), 0)
+        for case .deleteRange(let request) in plan.operations where !request.rangeEnd.isEmpty {
+            keys += count(BorrowedKeyRange(message.subscripted(request.key), message.subscripted(request.rangeEnd)), &sample)
+        }
+        guard sample.deletionBytes(keys: keys) >= exactFromBytes else { return sample.deletionBytes(keys: keys) }
+        chooseBranches(&plan, in: message)
+        (sample, keys) = (KeySample(), 0)
+        // All keys before this one are counted.
+        var reached: [UInt8] = []
+        for (start, end) in Self.deletedRanges(plan, level: 0, in: message).ordered(by: { $0.start.lexicographicallyPrecedes($1.start) }) {
+            let isUnbounded: Bool = end == [0]
+            guard isUnbounded || reached.lexicographicallyPrecedes(end) else { continue }
+            let first: [UInt8] = reached.lexicographicallyPrecedes(start) ? start : reached
+            keys += count(BorrowedKeyRange(first.rawSpan, end.rawSpan), &sample)
+            if isUnbounded { break }
+            reached = end
+        }
+        return sample.deletionBytes(keys: keys)
     }
 
-    private func deletedKeys(_ plan: borrowing TxnPlan, level: Int, in message: RawSpan, _ sample: inout KeySample) -> Int {
-        let success: Int = deletedKeys(plan, branch: plan.levels[level].success, in: message, &sample)
-        return max(success, deletedKeys(plan, branch: plan.levels[level].failure, in: message, &sample))
-    }
-
-    private func deletedKeys(_ plan: borrowing TxnPlan, branch: Range<Int>, in message: RawSpan, _ sample: inout KeySample) -> Int {
-        var keys: Int = 0
-        for index in branch {
+    private static func deletedRanges(_ plan: borrowing TxnPlan, level: Int, in message: RawSpan) -> [(start: [UInt8], end: [UInt8])] {
+        var ranges: [(start: [UInt8], end: [UInt8])] = []
+        for index in plan.taken(level) {
             switch plan.operations[index] {
-            case .deleteRange(let request): keys += deletedKeys(request, in: message, &sample)
-            case .txn(let nested): keys += deletedKeys(plan, level: nested, in: message, &sample)
+            case .deleteRange(let request): ranges.append((message.subscripted(request.key).array, message.subscripted(request.rangeEnd).array))
+            case .txn(let nested): ranges += deletedRanges(plan, level: nested, in: message)
             case .none, .put, .range: continue
             }
         }
-        return keys
+        return ranges
     }
 
-    private func deletedKeys(_ request: Etcdserverpb.DeleteRangeRequest.View, in message: RawSpan, _ sample: inout KeySample) -> Int {
-        guard !request.rangeEnd.isEmpty else { return 0 }
-        let range = BorrowedKeyRange(message.subscripted(request.key), message.subscripted(request.rangeEnd))
+    /// Returns the number of live keys in the range, and adds the first ones to the sample.
+    private func count(_ range: BorrowedKeyRange, _ sample: inout KeySample) -> Int {
         let keys: Int = index.liveCount(range)
         guard keys > 0 else { return 0 }
         var walk: KeyIndex.Walk = index.walk(range)

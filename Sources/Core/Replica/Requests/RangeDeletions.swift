@@ -19,7 +19,7 @@ struct RangeDeletions {
     var deadlineOfRetry: Instant?
 
     /// Less is not worth a measurement.
-    private static var largeBytes: Int { 1 << 20 }
+    static var largeBytes: Int { 1 << 20 }
 
     /// `uncommittedBytes` is what the database has yet to commit. For `propose`, the deletion must be the next proposal.
     mutating func judge(

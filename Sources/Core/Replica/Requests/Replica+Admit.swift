@@ -204,7 +204,8 @@ extension Replica {
             guard batch.isAtBarrier else { return postpone(request, batch) }
             throw failure
         }
-        if isPermitted, try waitsForMemory(bytes: state.store.deletionBytes(state.plan, in: message), request, batch) { return }
+        let deletionBytes: Int = isPermitted ? state.store.deletionBytes(&state.plan, in: message, exactFromBytes: RangeDeletions.largeBytes) : 0
+        if try waitsForMemory(bytes: deletionBytes, request, batch) { return }
         if try checkQuotaOrProposeClaim(request, batch) { return }
         if quotas.concerns(state.plan, in: message) { return try proposeWithinQuotas(txn: request, batch) }
         try proposeWrite(message, field: RequestField.txn, request, batch)

@@ -17,7 +17,7 @@ extension ReplicaConfiguration {
         catchUpBytes = memory.bound(catchUpBytes, part: 16, atLeast: requests)
         catchUpBytesMax = memory.bound(catchUpBytesMax, part: 4, atLeast: requests)
         uncommittedBytesMax = memory.bound(uncommittedBytesMax, part: 8, atLeast: 2 * requests)
-        inflightBytesMax = memory.bound(inflightBytesMax, part: 16, atLeast: 2 * maxRequestBytes)
+        inflightBytesMax = memory.bound(inflightBytesMax, part: 3, atLeast: 2 * maxRequestBytes)
         appliedBytesMax = memory.bound(appliedBytesMax, part: 32)
         answerBytesInMaking = memory.bound(answerBytesInMaking, part: 32)
         answerBytesAtOnce = memory.bound(answerBytesAtOnce, part: 512, atLeast: 256 << 10)

@@ -103,6 +103,7 @@ let modules: [(layer: Int, optimization: Optimization, name: String, dependencie
         9, .none, "ProxySetup",
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Gateway", "MemberFlags", "Service", "Console",
+            "CEtcdSystem",
         ]
     ),
     (

@@ -44,7 +44,7 @@ def test_a_deletion_that_does_not_fit_is_rejected_and_its_parts_succeed():
         with pytest.raises(grpc.RpcError) as refusal:
             client.call("DeleteRange", key=b"k", range_end=b"l")
         assert refusal.value.code() == grpc.StatusCode.RESOURCE_EXHAUSTED
-        assert "delete fewer keys at once; most of the memory limit of 64 MiB" in refusal.value.details()
+        assert "delete fewer keys at once; the memory limit of 64 MiB" in refusal.value.details()
         parts = [kv.DeleteRangeRequest(key=b"k%03d" % first, range_end=b"k%03d" % (first + 30)) for first in range(0, 240, 30)]
         pending = [client.unary("DeleteRange").future(part, timeout=PATIENCE) for part in parts]
         assert [each.result().deleted for each in pending] == [3000] * 8
@@ -63,26 +63,27 @@ def test_a_watcher_gets_previous_values_that_exceed_the_memory_unless_one_revisi
                 break
         assert received == revisions
         assert response.compact_revision == last + 1
-        until(lambda: f"events of revision {last} do not fit into the memory; most of the memory limit of 64 MiB" in server.log(), server.log_tail)
+        until(lambda: f"events of revision {last} do not fit into the memory; the memory limit of 64 MiB" in server.log(), server.log_tail)
 
 
 def test_slow_json_watchers_share_the_text_of_a_large_event():
-    def read_slowly(response) -> bool:
+    def read_slowly(response) -> tuple[int, bool]:
         line = b""
         while not line.endswith(b"\n") and (piece := response.readline(100_000)):
             line += piece
             time.sleep(0.1)
-        return json.loads(line)["result"]["events"][0]["kv"]["value"] == base64.b64encode(LARGE).decode()
+        result = json.loads(line)["result"]
+        return int(result.get("watch_id", 0)), result["events"][0]["kv"]["value"] == base64.b64encode(LARGE).decode()
 
     with small_member(64) as (server, client), contextlib.ExitStack() as stack, concurrent.futures.ThreadPoolExecutor(100) as pool:
         responses = []
-        for _ in range(100):
+        for number in range(100):
             connection = stack.enter_context(contextlib.closing(HTTPConnection(server.address, timeout=PATIENCE)))
-            connection.request("POST", "/v3/watch", json.dumps({"create_request": {"key": "aw=="}}))
+            connection.request("POST", "/v3/watch", json.dumps({"create_request": {"key": "aw==", "watch_id": number}}))
             responses.append(connection.getresponse())
             assert b"created" in responses[-1].readline()
         client.call("Put", key=b"k", value=LARGE)
-        assert list(pool.map(read_slowly, responses)) == [True] * 100
+        assert list(pool.map(read_slowly, responses)) == [(number, True) for number in range(100)]
 
 
 def test_large_puts_do_not_fill_the_memory_of_a_follower_with_a_slow_disk():

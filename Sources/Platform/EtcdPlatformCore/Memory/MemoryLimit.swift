@@ -30,18 +30,18 @@ package struct MemoryLimit: Sendable {
     package func bound(_ ample: Int, part: Int, atLeast least: Int = 0) -> Int { isAmple ? ample : min(ample, max(least, bytes / part)) }
 
     /// For a refusal: names the limit, and the setting that raises it.
-    package var shortageText: String {
+    package var shortageText: String { "most of \(nameText) is in use: \(remedyText)" }
+
+    /// The same for one large operation, which may not fit even if most of the memory is free.
+    package var tooLowText: String { "\(nameText) is too low for that: \(remedyText)" }
+
+    private var nameText: String { "the memory limit of \(bytes >> 20) MiB (\(source))" }
+
+    private var remedyText: String {
         let isOfControlGroup: Bool = source.hasPrefix("/")
         let isOfShell: Bool = source.contains("ulimit")
-        let remedy: String =
-            if isOfControlGroup {
-                "raise it (docker run --memory, a pod's limits.memory, or MemoryMax= of systemd) and restart"
-            } else if isOfShell {
-                "raise it and restart"
-            } else {
-                "use a machine with more memory"
-            }
-        return "most of the memory limit of \(bytes >> 20) MiB (\(source)) is in use: \(remedy)"
+        if isOfControlGroup { return "raise it (docker run --memory, a pod's limits.memory, or MemoryMax= of systemd) and restart" }
+        return isOfShell ? "raise it and restart" : "use a machine with more memory"
     }
 
     // MARK: Sockets

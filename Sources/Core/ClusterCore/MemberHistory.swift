@@ -5,8 +5,6 @@ import EtcdWire
 package struct MemberHistory: Sendable, Equatable {
     package enum Program: Sendable {
         case current
-        /// It tells its directory and its origin, and the rest when it is asked. It follows the rules of its release.
-        case earlier
         /// It tells only its members, when it is asked. It exits when anybody says that it was removed.
         case upstream
     }

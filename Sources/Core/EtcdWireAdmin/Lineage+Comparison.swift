@@ -32,7 +32,7 @@ extension Lineage {
 }
 
 extension Etcdserverpb.StatusResponse {
-    /// Upstream etcd and earlier releases tell no lineage, but their terms leap at a takeover.
+    /// Upstream etcd tells no lineage, but its terms leap at a takeover.
     package func relation(to other: Self) -> Lineage.Relation {
         guard header?.clusterID == other.header?.clusterID else { return .unordered }
         if let lineage, let theirs = other.lineage { return lineage.relation(to: theirs) }

@@ -102,7 +102,7 @@ struct Dial {
         // A member of the old site overrules a takeover only if the operator has forced it in the knowledge of that takeover.
         let hasMissedTakeover: Bool = hasSameDirectory && caller.learners.contains(target) && caller.hasTakenOver(from: answerer)
         if hasMissedTakeover, !answerer.descent.forcedAfterShutOut { return false }
-        return !answerer.isProvisional && !answererYieldsByEarlierRules
+        return !answerer.isProvisional
     }
 
     // MARK: Old disk images

@@ -47,12 +47,7 @@ package struct Encounter: Sendable, Equatable {
 
     /// Whether the peer has to be asked for its members: its headers lack them, and they may change the verdict.
     package func needsMembers(for own: MemberHistory) -> Bool {
-        let mayBeStranger: Bool = answer == nil && (own.isOnlyVoter || own.isForcing) && !own.hasRemoved(peer.id)
-        switch peer.program {
-        case .current: return false
-        case .earlier: return mayBeStranger || dial(own).showsOtherHistory
-        case .upstream: return mayBeStranger
-        }
+        peer.program == .upstream && answer == nil && (own.isOnlyVoter || own.isForcing) && !own.hasRemoved(peer.id)
     }
 
     func dial(_ own: MemberHistory) -> Dial {

@@ -27,4 +27,9 @@ extension MemberHistory {
         if descent.ancestors.contains(where: { $0.origin == other.origin?.id && $0.number == other.descent.number }) { return true }
         return isLaterByClock(than: other)
     }
+
+    /// Orders two recoveries by the clock if the other one's data directory stores no descent.
+    private func isLaterByClock(than other: MemberHistory) -> Bool {
+        other.descent.generation == 0 && origin?.rewoundAt ?? 0 > other.origin?.rewoundAt ?? 0
+    }
 }

@@ -1,7 +1,7 @@
 import EtcdBase
 import EtcdWire
 
-/// The forms in which the three kinds of programs tell their facts. The id, the directory, the origin and the takeover have headers of their own.
+/// The forms in which our members and upstream members tell their facts. The id, the directory, the origin and the takeover have headers of their own.
 extension MemberHistory {
     /// With these the header has about 2 kB. A proxy between the members may allow only 4 kB for all headers.
     private static var removedToldMax: Int { 100 }

@@ -6,7 +6,7 @@ import EtcdBase
 /// appended only by the leader of its term, and only if no fence follows that index. So a member that applies a later fence, and has not applied
 /// the proposal, knows that it will never be committed.
 ///
-/// A leader says in its heartbeats that it keeps this rule. Members of etcd and of earlier releases do not, and get ordinary proposals.
+/// A leader says in its heartbeats that it keeps this rule. Upstream members do not, and get ordinary proposals.
 extension RaftNode {
     /// Whether the leader of the present term keeps the rule.
     package var leaderKeepsFences: Bool { role == .leader || lastFencedTerm == term }

@@ -35,7 +35,7 @@ extension RaftNode {
         guard configuration.preVote else { return nil }
         electionElapsed = 0
         let isCandidate = mayLead && mayCampaign && !needsSnapshot
-        // Members of etcd and of earlier releases ignore candidates for a whole election timeout.
+        // Upstream members ignore candidates for a whole election timeout.
         succession = Succession(lost: lost, ticksLeft: configuration.electionTicks + 3, preferred: isCandidate ? ownCandidacy : nil)
         return isCandidate ? membership.members.count { $0.isElectable && $0.id != lost && $0.id < id } : nil
     }

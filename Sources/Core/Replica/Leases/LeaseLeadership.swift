@@ -31,7 +31,7 @@ struct LeaseLeadership {
 
     /// The last term whose leader is known to answer only confirmed renewals.
     private var confirmingTerm = Term.zero
-    /// Until then a leader of etcd or of an earlier release may answer renewals, although it was replaced.
+    /// Until then an upstream leader may answer renewals, although it was replaced.
     private var formerLeaderRenewsUntil: Instant?
 
     /// The last term in which this member kept the deadlines, and until when it keeps them for its successor.
@@ -112,7 +112,7 @@ struct LeaseLeadership {
     /// The leader of `term` answers only confirmed renewals.
     mutating func noteConfirming(_ term: Term) { confirmingTerm = term }
 
-    /// This member has learnt that `term` is over; zero if a snapshot hides which terms are. A leader of etcd or of an earlier release that is cut off
+    /// This member has learnt that `term` is over; zero if a snapshot hides which terms are. An upstream leader that is cut off
     /// answers renewals for up to two election timeouts. Every member notes that, because the first successor may not last so long.
     mutating func noteEnd(of term: Term, now: Instant) {
         // The founding entries have term 1, in which nobody has led.

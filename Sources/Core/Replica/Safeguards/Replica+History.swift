@@ -55,10 +55,6 @@ extension Replica {
 
     mutating func meet(_ encounter: Encounter, into effects: inout Effects) {
         guard !sites.isFencedForGood else { return }
-        // A site of an earlier release does not say in its refusal that it has taken over.
-        if case .removed = encounter.answer, sites.isInUse, !status.isFenced {
-            monitors.calls.ask(encounter.target, .peerState, for: .state(survey: 0), into: &effects)
-        }
         history.note(encounter, historyFacts, now: now)
         weighDisputes(into: &effects)
     }

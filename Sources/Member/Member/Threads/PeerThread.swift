@@ -162,7 +162,6 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
 
     var isLeader: Bool { shared.isLeader }
 
-    var hasLeader: Bool { shared.hasLeader }
 
     func posted(_ messages: [Message]) {
         assert(loop.isOwnedByThisThread)

@@ -19,14 +19,14 @@ enum PeerHeaders {
     // Our own extension: members send each other the numbers of their data directories. A member that lost its disk and returns under
     // its old id has forgotten its votes and its log, and is recognised by its new number. Go members ignore these fields.
     static let incarnationName = "X-Etcd-Swift-Incarnation"
-    /// `PeerIdentity.process`. Earlier releases do not send it.
+    /// `PeerIdentity.process`.
     static let processName: String = "X-Etcd-Swift-Process"
     static let refusedName = "X-Etcd-Swift-Refused"
     /// `Origin.text`.
     static let originName = "X-Etcd-Swift-Origin"
-    /// The revision and the time of the last takeover. With the origin, that is the `Lineage`. Earlier releases do not send it.
+    /// The revision and the time of the last takeover. With the origin, that is the `Lineage`.
     static let takeoverName: String = "X-Etcd-Swift-Takeover"
-    /// The rest of `MemberHistory`: a `HistoryReport` in base64. Earlier releases do not send it.
+    /// The rest of `MemberHistory`: a `HistoryReport` in base64.
     static let historyName: String = "X-Etcd-Swift-History"
     /// In a request: the sender takes `StreamedCalls`.
     static let callsName: String = "X-Etcd-Swift-Calls"
@@ -34,8 +34,6 @@ enum PeerHeaders {
     static let memberName = "X-Etcd-Swift-Member"
     /// In a request: the number that the sender knows for the receiver's data directory.
     static let expectedName = "X-Etcd-Swift-Expected"
-    /// In an answer: the member leads, or follows a leader.
-    static let quorumName = "X-Etcd-Swift-Quorum"
     /// In an answer with status 410: the spare that has taken the removed member's place.
     static let spareName = "X-Etcd-Swift-Spare"
     /// In an answer with status 204: the message was dropped for this reason.
@@ -63,12 +61,10 @@ enum PeerHeaders {
         guard let number = incarnation(header(incarnationName.lowercased())) else { return MemberHistory(id, .upstream) }
         let bytes: [UInt8]? = header(historyName.lowercased()).flatMap { Base64.decode(Array($0.utf8)) }
         let report: Sitepb.HistoryReport? = bytes.flatMap { try? Sitepb.HistoryReport(decoding: $0) }
-        var history = MemberHistory(id, report == nil ? .earlier : .current)
+        var history = MemberHistory(id)
         history.directory = number
         history.origin = origin(header)
         history.lineage = lineage(header)
-        // An earlier release does not say who its leader is.
-        if header(quorumName.lowercased()) != nil { history.leader = id }
         if let report { history.take(report) }
         return history
     }

@@ -51,9 +51,7 @@ extension PeerTransport {
     }
 
     /// What this member says about itself in every answer.
-    var answerHeaders: [(String, String)] {
-        PeerHeaders.directory(identity) + (identity.incarnation != 0 && delegate.hasLeader ? [(PeerHeaders.quorumName, "true")] : [])
-    }
+    var answerHeaders: [(String, String)] { PeerHeaders.directory(identity) }
 
     func objection(toAnswerOf id: MemberID, _ response: HTTP1ClientResponse, text: String) -> String? {
         objection(toAnswerOf: id, status: response.status, header: { response.header($0) }, text: text)

@@ -6,7 +6,7 @@ import EtcdWire
 import Raft
 import Replica
 
-/// What a peer has told besides its headers. Upstream members and earlier releases have to be asked for their members.
+/// What a peer has told besides its headers. An upstream member has to be asked for its members, and a new site for its state.
 struct PeerDetails {
     /// They hold for this data directory and origin.
     let directory: UInt64?
@@ -92,9 +92,8 @@ extension PeerTransport {
     }
 
     private func withDetails(_ peer: MemberHistory) -> MemberHistory {
-        guard peer.program != .current, let known = details(of: peer) else { return peer }
+        guard peer.program == .upstream, let known = details(of: peer) else { return peer }
         var peer: MemberHistory = peer
-        if let state = known.state { peer.take(state) }
         if let members = known.members { peer.take(members) }
         if let until = known.leadsUntil, loop.now < until { peer.takeHeartbeat(to: identity.memberID) }
         return peer

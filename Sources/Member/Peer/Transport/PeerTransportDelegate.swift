@@ -48,7 +48,6 @@ package protocol PeerTransportDelegate: AnyObject {
     /// that anybody can send.
     func judge(_ id: MemberID, incarnation: UInt64, isConfirmed: Bool) -> String?
     var isLeader: Bool { get }
-    var hasLeader: Bool { get }
     /// The number of the member's data directory, if it is known.
     func incarnation(of id: MemberID) -> UInt64?
     /// The body of GET /members, as this member knows them.
@@ -74,7 +73,6 @@ extension PeerTransportDelegate {
     package func receiving(from id: MemberID) {}
     package func judge(_ id: MemberID, incarnation: UInt64, isConfirmed: Bool) -> String? { nil }
     package var isLeader: Bool { false }
-    package var hasLeader: Bool { false }
     package func incarnation(of id: MemberID) -> UInt64? { nil }
 }
 

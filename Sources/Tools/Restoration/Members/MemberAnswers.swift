@@ -37,15 +37,9 @@ extension Sitepb.SiteResponse {
     }
 
     private var memberHistory: MemberHistory? {
-        guard let state else { return nil }
+        guard let state, let history else { return nil }
         var found = MemberHistory(MemberID(state.id))
-        if let history {
-            found.take(history)
-        } else {
-            // A member of an earlier release sends no report.
-            found.take(state)
-            found.isOnlyVoter = found.voters == [found.id]
-        }
+        found.take(history)
         return found
     }
 }

@@ -145,7 +145,7 @@ package enum EtcdFlags {
         .init("compaction-sleep-interval", .duration, "0s", "Database and history", "Pause between steps of a compaction (0: 10ms)."),
         .init(
             "backend-batch-interval", .duration, "0s", "Database and history",
-            "Maximum time between database commits (0: 100ms, or 1s if less than 512 KiB is pending, or longer if writes are rare)."),
+            "Maximum time between database commits (0: 100ms, or 1s if less than 512 KiB is pending)."),
         .init("backend-batch-limit", .int, "0", "Database and history", "Number of operations after which the database is committed (0: 10000)."),
         .init(
             "corrupt-check-time", .duration, "0s", "Database and history",

@@ -34,9 +34,6 @@ extension ReplicaConfiguration {
         initialElectionTickAdvance = flags.initialElectionTickAdvance
         commitInterval = flags.backendBatchInterval
         smallCommitInterval = flags.smallBatchInterval
-        // `--backend-batch-interval` makes both intervals equal, and is a maximum. The bbolt checkpoint has to follow the writes closely.
-        let hasDefaultIntervals: Bool = flags.smallBatchInterval != flags.backendBatchInterval
-        if hasDefaultIntervals, flags.keepsBbolt != true { rareCommitIntervalMax = .seconds(3600) }
         commitOperations = flags.backendBatchLimit
         progressInterval = flags.watchProgressNotifyInterval
         autoCompaction = flags.autoCompaction.rule

@@ -71,22 +71,4 @@ import Testing
         cluster.advance(.milliseconds(150))
         #expect(!isOpen())
     }
-
-    @Test(arguments: [1, 5, 60]) func `rare writes share a commit, and a burst is committed within a second`(seconds: Int64) throws {
-        var configuration = ReplicaConfiguration()
-        (configuration.smallCommitInterval, configuration.rareCommitIntervalMax) = (.seconds(1), .seconds(3600))
-        let cluster = try TestCluster(1, configuration)
-        let member = cluster.elect()
-        func isOpen() -> Bool { (member.replica?.state.store.backend.openOperations ?? 0) > 0 }
-        var commits = 0
-        for _ in 0..<12 {
-            cluster.send(member, .put, put("key", "value"))
-            cluster.advance(.seconds(seconds))
-            if !isOpen() { commits += 1 }
-        }
-        #expect((2...4).contains(commits))
-        for _ in 0..<64 { cluster.send(member, .put, put("key", "value")) }
-        cluster.advance(.milliseconds(1100))
-        #expect(!isOpen())
-    }
 }

@@ -13,7 +13,6 @@ struct CommitTracking {
     var inFlight = 0
     /// When the last batch was handed over.
     var sealedAt: Instant
-    var rareWrites: RareWrites = .init()
     /// The database's `EntryMark` is the latest possible one up to here.
     var marked = LogIndex.zero
 }
@@ -28,7 +27,6 @@ extension Replica {
             sealOpenBatch(isFinal: true, into: &effects)
         }
         let open = state.store.backend.openOperations
-        commits.rareWrites.note(openOperations: open, delayMax: configuration.rareCommitIntervalMax, now: now)
         guard open > 0, commits.inFlight < configuration.commitsInFlight else { return }
         let isFull = open >= configuration.commitOperations || state.store.backend.openByteCount >= configuration.commitBytes
         guard isFull || nextCommit <= now else { return }
@@ -38,8 +36,7 @@ extension Replica {
     /// When the open batch is handed over at the latest.
     var nextCommit: Instant {
         let isSmall = state.store.backend.openByteCount < configuration.smallCommitBytes
-        guard isSmall else { return commits.sealedAt + configuration.commitInterval }
-        return max(commits.sealedAt + max(configuration.commitInterval, configuration.smallCommitInterval), commits.rareWrites.heldUntil)
+        return commits.sealedAt + max(configuration.commitInterval, isSmall ? configuration.smallCommitInterval : .zero)
     }
 
     @discardableResult
@@ -47,7 +44,6 @@ extension Replica {
         // The database is being replaced.
         guard !isInstalling else { return nil }
         commits.sealedAt = now
-        commits.rareWrites.noteCommit()
         markEntry()
         guard let batch = state.store.backend.seal() else { return nil }
         assert(state.store.backend.openOperations == 0)

@@ -131,8 +131,6 @@ package struct ReplicaConfiguration: Sendable {
     /// A batch below `smallCommitBytes` waits so long instead, if that is longer. Its writes are durable in the log, and a commit has a high fixed cost.
     package var smallCommitInterval = Interval.zero
     package var smallCommitBytes = 512 << 10
-    /// The longest time for which `RareWrites` delays a commit.
-    package var rareCommitIntervalMax: Interval = .zero
     /// Batches that may wait for the database. Above that, writes stay in the open batch.
     package var commitsInFlight = 2
     /// The time between progress notifications of a watch (`--watch-progress-notify-interval`).

@@ -10,16 +10,11 @@ extension Bootstrap {
     /// Requires that there is no log. The database is renamed, not deleted.
     func putAsideDatabaseIfWiped(_ directory: DataDirectory) throws {
         guard Files.stamp(directory.database) != nil, Files.stamp(directory.goDatabase) == nil, !flags.forceNewCluster else { return }
-        guard hasLostBboltCheckpoint(directory) || isAddedAnew else { return }
+        guard isAddedAnew else { return }
         let aside: String = try Files.unusedName(directory.database + ".before-wipe")
         try Files.rename(directory.database, to: aside)
         try Files.syncDirectory(directory.snap)
         logger.warn("this member was wiped, and starts without data. Its earlier database is kept until you remove it", ["kept": .string(aside)])
-    }
-
-    /// The member has kept `db` at its last start, so somebody has deleted etcd's database together with the log.
-    private func hasLostBboltCheckpoint(_ directory: DataDirectory) -> Bool {
-        Files.stamp("\(directory.member)/\(DataDirectory.keepBboltName)") != nil
     }
 
     /// The running cluster lists a member at this address that has never started.

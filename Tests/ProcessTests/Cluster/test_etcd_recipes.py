@@ -103,11 +103,14 @@ def test_a_member_that_was_wiped_by_names_joins_when_it_is_added_again_and_its_d
     assert (wiped.data / "member/snap/lmdb.before-wipe").exists()
 
 
-def test_a_member_with_etcds_database_file_starts_empty_after_a_wipe_by_names(clusters):
+def test_a_member_that_lacks_its_log_and_etcds_database_file_does_not_start_empty(clusters):
     member = clusters("ours", flags=["--keep-bbolt"]).any()
     member.put(b"k", b"v")
     member.stop()
     wipe_by_names(member)
+    member.spawn()
+    assert member.wait_exit() == 1
+    assert "remove that file too" in member.log()
+    (member.data / "member/snap/lmdb").unlink()
     member.start()
     assert until(lambda: member.call("Range", key=b"k"), member.log).count == 0
-    assert (member.data / "member/snap/lmdb.before-wipe").exists()

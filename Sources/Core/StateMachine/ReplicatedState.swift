@@ -255,7 +255,9 @@ package struct ReplicatedState: ~Copyable {
     private static func refusal(ofNew change: LoggedChange, _ membership: Membership, maxLearners: Int) -> MembershipError? {
         // Up to 3.5 the number is fixed, and members must agree.
         let isOld = membership.version.map { $0.minorRelease < Version(3, 6) } ?? false
-        return membership.refusal(of: change, maxLearners: isOld ? 1 : maxLearners)
+        var limit: Int = maxLearners
+        if case .addLearner(_, let description) = change, let logged = description.maxLearners { limit = Int(clamping: logged) }
+        return membership.refusal(of: change, maxLearners: isOld ? 1 : limit)
     }
 
     private static func refusal(ofReplayed change: LoggedChange, then replayedMembership: Membership?, now membership: Membership) -> MembershipError?

@@ -65,8 +65,8 @@ private func logged(_ change: MembershipChange) throws -> LoggedChange {
     @Test func `the entry says whether there is room for a standby, so that members agree whatever they know of sites`() throws {
         let (membership, learner) = (twoSites(), ClusterMember(id: MemberID(7), name: "", peerURLs: ["http://m7:2380"], isLearner: true))
         #expect(membership.refusal(of: try logged(.add(learner)), maxLearners: 1) == .tooManyLearners)
-        #expect(membership.refusal(of: try logged(.addBesideStandby(learner)), maxLearners: 1) == nil)
-        #expect(membership.refusal(of: try logged(.addBesideStandby(learner)), maxLearners: 0) == .tooManyLearners)
+        #expect(membership.refusal(of: try logged(.addLearner(learner, maxLearners: 1, isBesideStandby: true)), maxLearners: 1) == nil)
+        #expect(membership.refusal(of: try logged(.addLearner(learner, maxLearners: 1, isBesideStandby: true)), maxLearners: 0) == .tooManyLearners)
     }
 }
 

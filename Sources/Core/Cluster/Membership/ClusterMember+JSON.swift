@@ -62,6 +62,8 @@ package struct MemberDescription: Sendable, Equatable {
     package var demotesFrom: UInt64?
     /// Set in a configuration change that adds a learner to a cluster with sites.
     package var isBesideStandby: Bool = false
+    /// Set in a configuration change that adds a learner, unless an upstream member has proposed it.
+    package var maxLearners: UInt64?
 
     package init() {}
 
@@ -76,7 +78,7 @@ package struct MemberDescription: Sendable, Equatable {
         try reader.open()
         var seen: UInt64 = 0
         let names: StaticString =
-            "id,peerURLs,name,clientURLs,isLearner,isPromote,endsOnV2,replaces,isNewcomer,site,neverLeads,demotesFrom,besideStandby"
+            "id,peerURLs,name,clientURLs,isLearner,isPromote,endsOnV2,replaces,isNewcomer,site,neverLeads,demotesFrom,maxLearners,besideStandby"
         while let field = try reader.next(names, &seen) {
             switch field {
             case 0: if let value = try reader.uint64() { id = value }
@@ -91,6 +93,7 @@ package struct MemberDescription: Sendable, Equatable {
             case 9: if let value = try reader.string() { site = value }
             case 10: if let value = try reader.bool() { neverLeads = value }
             case 11: demotesFrom = try reader.uint64()
+            case 12: maxLearners = try reader.uint64()
             default: if let value = try reader.bool() { isBesideStandby = value }
             }
         }

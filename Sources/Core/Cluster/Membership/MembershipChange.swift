@@ -3,11 +3,12 @@ import EtcdWire
 
 /// A change of the membership that a client has requested (formats.md §2.7).
 ///
-/// It provides the context of the configuration entry, which is equal to etcd's JSON byte by byte.
+/// It provides the context of the configuration entry, which is etcd's JSON. Upstream members ignore our further fields.
 package enum MembershipChange: Sendable, Equatable {
     case add(ClusterMember)
-    /// Adds a learner to a cluster with sites, which has room for a standby besides `--max-learners`.
-    case addBesideStandby(ClusterMember)
+    /// The entry carries the proposer's `--max-learners`, so that it has the same result on every member and in every replay. A cluster with sites
+    /// has room for a standby besides that number.
+    case addLearner(ClusterMember, maxLearners: Int, isBesideStandby: Bool)
     case promote(MemberID)
     /// Makes a voter a learner, unless `Membership.votersSum` has changed. Only our members know this change.
     case demote(MemberID, votersSum: UInt64)
@@ -19,7 +20,7 @@ package enum MembershipChange: Sendable, Equatable {
 
     package var member: MemberID {
         switch self {
-        case .add(let member), .addBesideStandby(let member): member.id
+        case .add(let member), .addLearner(let member, _, _): member.id
         case .promote(let id), .demote(let id, _), .remove(let id), .replace(let id, _), .update(let id, _, _): id
         }
     }
@@ -29,7 +30,8 @@ package enum MembershipChange: Sendable, Equatable {
         switch self {
         case .add(let member): return member.json
         case .promote(let id): return "{\"id\":\(id),\"peerURLs\":null,\"isPromote\":true}"
-        case .addBesideStandby(let member): return member.json.dropLast() + ",\"besideStandby\":true}"
+        case .addLearner(let member, let limit, let isBesideStandby):
+            return member.json.dropLast() + ",\"maxLearners\":\(limit)" + (isBesideStandby ? ",\"besideStandby\":true}" : "}")
         case .demote(let id, let sum): return "{\"id\":\(id),\"peerURLs\":null,\"isLearner\":true,\"demotesFrom\":\(sum)}"
         case .remove: return nil
         case .replace(let id, let spare): return "{\"id\":\(spare),\"replaces\":\(id)}"

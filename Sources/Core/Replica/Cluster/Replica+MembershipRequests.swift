@@ -17,7 +17,8 @@ extension Replica {
             // The same addresses within the same second give the same member.
             let id = Identity.member(peerURLs: urls, addedAtUnixSeconds: monitors.unixSeconds(now))
             let member: ClusterMember = ClusterMember(id: id, name: "", peerURLs: urls, isLearner: message.isLearner)
-            return member.isLearner && state.membership.hasSites ? MembershipChange.addBesideStandby(member) : .add(member)
+            guard member.isLearner else { return MembershipChange.add(member) }
+            return .addLearner(member, maxLearners: configuration.maxLearners, isBesideStandby: state.membership.hasSites)
         }
         try propose(change, request, batch.loop)
     }
@@ -112,7 +113,7 @@ extension MembershipChange {
     var single: ConfigurationChange.Single {
         switch self {
         case .add(let member): .init(member.isLearner ? .addLearner : .addVoter, member.id)
-        case .addBesideStandby, .demote: .init(.addLearner, member)
+        case .addLearner, .demote: .init(.addLearner, member)
         case .promote(let id): .init(.addVoter, id)
         case .remove(let id), .replace(let id, _): .init(.removeMember, id)
         case .update(let id, _, _): .init(.updateMember, id)

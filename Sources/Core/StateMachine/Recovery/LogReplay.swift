@@ -25,7 +25,7 @@ package struct LogReplay: ~Copyable {
     package init(_ log: FoundLog, engine: Engine, hashSeed: UInt64) throws(RecoveryError) {
         var configuration = ReplicatedState.Configuration()
         (configuration.memberID, configuration.clusterID) = (log.memberID, log.clusterID)
-        // The member's flags are unknown. It has checked these limits before it proposed anything.
+        // The member's flags are unknown. It has checked the quota before it proposed anything, and our entries carry the limit on learners.
         (configuration.quotaBytes, configuration.maxLearners) = (0, .max)
         let backend = try explained { () throws(BackendError) in try Backend(engine) }
         let state = try ReplicatedState(configuration, consuming: backend, after: log.snapshot, hashSeed: hashSeed, now: Instant(nanoseconds: 0))

@@ -103,11 +103,11 @@ extension Membership {
         return voters.count == 1 || connectedCount(voters, me, connected) >= (voters.count + 1) / 2 + 1
     }
 
-    /// Whether the connected voters are a majority of a cluster without `id`.
+    /// Whether the connected voters are a majority of a cluster without `id`. Unlike in etcd, that also applies to a member that `me` cannot reach,
+    /// because the others may still depend on it.
     package func keepsQuorum(without id: MemberID, me: MemberID, connected: Set<MemberID>) -> Bool {
-        if id != me, !connected.contains(id) { return true }
-        let voters = voters
-        return connectedCount(voters, me, connected) - 1 >= 1 + (voters.count - 1) / 2
+        let rest: [ClusterMember] = voters.filter { $0.id != id }
+        return connectedCount(rest, me, connected) >= rest.count / 2 + 1
     }
 
     private func connectedCount(_ voters: [ClusterMember], _ me: MemberID, _ connected: Set<MemberID>) -> Int {

@@ -20,12 +20,26 @@ extension Replica {
         let removed = state.membership.removed
         for message in messages where removed.isEmpty || !removed.contains(message.from) {
             guard passesSafeguards(message, isConfirmed: isConfirmed, into: &effects) else { continue }
+            if isConfirmed, message.kind == .proposal, endsQuorum(message, into: &effects) { continue }
             if isConfirmed || message.kind != .proposal {
                 raft.step(message, isConfirmed: isConfirmed)
             } else {
                 receive(unconfirmedProposal: message, into: &effects)
             }
         }
+    }
+
+    /// Whether a forwarded removal would leave this leader without a quorum. Its proposer may reach voters that the leader does not.
+    private mutating func endsQuorum(_ proposal: borrowing Message, into effects: inout Effects) -> Bool {
+        guard proposal.entries.count == 1, proposal.entries[0].kind == .configurationChange, raft.isLeader,
+            let change = try? ConfigurationChange(decoding: proposal.entries[0].data, kind: .configurationChange), change.changes.count == 1,
+            case .remove(let id)? = LoggedChange(change.changes[0], context: change.context)
+        else { return false }
+        do throws(MembershipError) { try monitors.mayRemove(id, state.membership, configuration, now: now) } catch {
+            warnOfPeer("refused to remove member \(id.hex) for member \(proposal.from.hex): \(error.status.text)", into: &effects)
+            return true
+        }
+        return false
     }
 
     private mutating func receive(unconfirmedProposal message: Message, into effects: inout Effects) {

@@ -21,6 +21,7 @@ enum NewestCommand {
         for index in call.input.arguments.indices { members.append(try Survivor(call.files(index, of: call.input.arguments.count))) }
         if let conflict = Survivor.conflict(among: members) { throw ToolError("\(conflict); name the members of one cluster") }
         Survivor.noteRemovals(among: &members)
+        Survivor.noteAlarms(among: &members)
         let best = Survivor.best(of: members).map { members[$0] }
         let warnings = members.compactMap { obstacle(of: $0, beside: best) } + (best.map { cautions(about: $0, among: members) } ?? [])
         let head: ReportCell.Fields = [("newest", best.map { .name($0.path) } ?? .none), ("warnings", .list(warnings.map { .text($0) }))]

@@ -16,7 +16,7 @@ package struct StoredFiles {
     /// The folder `member`; nil for a file that is in no data directory.
     package let member: String?
     /// See `uncommittedFlag`.
-    package let takesUncommitted: Bool
+    package internal(set) var takesUncommitted: Bool
     private let logFlag: String?
 
     /// `log`: empty for the place inside of the data directory. `logFlag`: the flag that names it, if the command has one.

@@ -8,8 +8,8 @@ import Storage
 /// A stopped member as a candidate for `--force-new-cluster`: what the flag would keep of it, and what speaks against it.
 ///
 /// Our member keeps its whole log (`ForcedCluster`). A Go member drops the entries that it does not know to be committed. Of what is kept, the log
-/// with the later last term is the newer one, and with the same term the longer one (Raft §5.4.1). The revision does not tell, because the
-/// database may be behind the log.
+/// with the later last term is the newer one, and with the same term the longer one (Raft §5.4.1). The members, the alarms and the revision
+/// are read after the kept entries have been applied to a copy of the database.
 package struct Survivor {
     package enum Role: String { case voter, learner, removed, unknown }
 
@@ -19,13 +19,15 @@ package struct Survivor {
     package private(set) var role = Role.unknown
     package private(set) var revision: Int64?
     package private(set) var appliedIndex = LogIndex.zero
-    /// The voters that its database lists.
+    /// The voters that it lists.
     package private(set) var voters: [MemberID] = []
     package let isGo: Bool
     /// Why no cluster should be made of it.
     package private(set) var obstacle: String?
     private let origin: Origin?
     private var removed: [MemberID] = []
+    /// The members for which it lists the alarm CORRUPT.
+    private var corrupt: [MemberID] = []
 
     package init(_ files: StoredFiles) throws(ToolError) {
         guard !files.isInUse else { throw ToolError("a member runs on \(files.path). Stop all members first: what they hold may still change") }
@@ -34,7 +36,9 @@ package struct Survivor {
         log = try LogSurvey(files.requireLog(), from: (try? SnapFiles(folder + "/snap").names())?.last?.index ?? .zero)
         isGo = files.database.map { $0.hasSuffix("/db") } ?? (Files.stamp(folder + "/layout") == nil)
         origin = (try? Files.read(folder + "/origin", bytesMax: 256)).flatMap { Origin(text: $0.string) }
-        do { try read(StoredKeys(files, identityPath: nil, appliesLog: false)) } catch { obstacle = error.description }
+        var kept: StoredFiles = files
+        kept.takesUncommitted = !isGo
+        do { try read(StoredKeys(kept, identityPath: nil)) } catch { obstacle = error.description }
         if let damage = log.damage {
             obstacle = "its log is damaged: \(damage)"
         } else if max(log.state.commit, appliedIndex) > log.lastIndex {
@@ -51,9 +55,7 @@ package struct Survivor {
         if let me = members.first(where: { $0.id == log.member }) { (name, role) = (me.name, me.isLearner ? .learner : .voter) }
         removed = try keys.removedMembers()
         if removed.contains(log.member) { role = .removed }
-        if try keys.alarms().contains(where: { $0.memberID == log.member.rawValue && $0.alarm.rawValue == Alarms.corrupt }) {
-            obstacle = "it has the alarm CORRUPT"
-        }
+        corrupt = try keys.alarms().filter { $0.alarm.rawValue == Alarms.corrupt }.map { MemberID($0.memberID) }
         // Reading every row finds the damage that a start would find.
         try keys.scan(KeySelection(key: [], end: []), through: 0) { _, _, _ in }
     }
@@ -62,6 +64,14 @@ package struct Survivor {
     package static func noteRemovals(among members: inout [Survivor]) {
         let removed = members.flatMap(\.removed)
         for index in members.indices where removed.contains(members[index].log.member) { members[index].role = .removed }
+    }
+
+    /// A member may also stop before it has received its own alarm. A member with an older log may have missed the end of an alarm.
+    package static func noteAlarms(among members: inout [Survivor]) {
+        for (index, member) in members.enumerated() where member.obstacle == nil {
+            let isCorrupt: Bool = members.contains { $0.corrupt.contains(member.log.member) && !member.isNewer(than: $0) }
+            if isCorrupt { members[index].obstacle = "it has the alarm CORRUPT" }
+        }
     }
 
     /// Go's etcd cannot make a cluster of it.

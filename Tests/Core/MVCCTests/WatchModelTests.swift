@@ -77,6 +77,9 @@ struct WatchModelRun: ~Copyable {
         var position = 0
         var lastRevision: Int64 = 0
         var fragmentRevision: Int64?
+        /// Of the last complete response with events, and of the last progress notification.
+        var headerRevision: Int64?
+        var progressRevision: Int64?
     }
 
     init(seed: UInt64) throws {
@@ -107,7 +110,8 @@ struct WatchModelRun: ~Copyable {
         case 0..<45:
             for _ in 0..<Int.random(in: 1...3, using: &random) { try write() }
             if chance(90) { publish() }
-        case 45..<57: create()
+        case 45..<54: create()
+        case 54..<57: resume()
         case 57..<60: cancel()
         case 60..<61: close(anyStream())
         case 61..<75: slice()
@@ -243,6 +247,25 @@ struct WatchModelRun: ~Copyable {
         watchers[id] = Expectation(request: request, start: start)
     }
 
+    /// Creates a watch again as a client does after a broken connection. The new watch has to continue with the next event that the old one lacks.
+    private mutating func resume() {
+        check()
+        let keys = watchers.keys.sorted { ($0.stream, $0.id) < ($1.stream, $1.id) }
+        guard let key = keys.randomElement(using: &random), var expectation = watchers[key], expectation.fragmentRevision == nil else { return }
+        let fromEvent = Swift.max(expectation.start - 1, expectation.lastRevision)
+        let remembered = [fromEvent, expectation.headerRevision, expectation.progressRevision].randomElement(using: &random)! ?? fromEvent
+        let start = Swift.max(remembered, fromEvent) + 1
+        guard start >= f.store.compactRevision else { return }
+        f.cancel(key.stream, key.id)
+        #expect(f.take(key.stream)[0].canceled)
+        watchers[key] = nil
+        (expectation.request.startRevision, expectation.request.watchID) = (start, 0)
+        f.create(key.stream, "") { [request = expectation.request] in $0 = request }
+        let created = f.take(key.stream)[0]
+        #expect(created.created && !created.canceled)
+        watchers[WatcherKey(stream: key.stream, id: created.watchID)] = expectation
+    }
+
     private mutating func cancel() {
         check()
         let keys = (Array(watchers.keys) + ended).sorted { ($0.stream, $0.id) < ($1.stream, $1.id) }
@@ -296,7 +319,10 @@ struct WatchModelRun: ~Copyable {
             ended.insert(key)
             return
         }
-        guard !response.events.isEmpty else { return checkProgress(expectation, revision) }
+        guard !response.events.isEmpty else {
+            watchers[key]?.progressRevision = revision
+            return checkProgress(expectation, revision)
+        }
         let firstRevision = response.events[0].kv!.modRevision
         #expect(firstRevision > expectation.lastRevision || expectation.fragmentRevision == firstRevision)
         #expect(expectation.request.fragment || !response.fragment)
@@ -314,6 +340,10 @@ struct WatchModelRun: ~Copyable {
         #expect(revision >= last)
         expectation.lastRevision = last
         expectation.fragmentRevision = response.fragment ? last : nil
+        if !response.fragment {
+            checkProgress(expectation, revision)
+            expectation.headerRevision = revision
+        }
         watchers[key] = expectation
     }
 

@@ -15,7 +15,7 @@ extension WatchHub {
         if let first = scratch.candidates.first {
             if let returned, let end = returned.end {
                 match(returned.rows)
-                deliverSlice(returned.rows, store, into: &outputs)
+                deliverSlice(returned.rows, through: end, store, into: &outputs)
                 advanceCandidates(past: end)
                 if returned.rows.bytes.capacity <= 4 * limits.sliceBytes { swap(&returned.rows, &history) }
             } else {
@@ -41,7 +41,7 @@ extension WatchHub {
         swap(&rows, &history)
         rows.removeAll()
         if let end = HistorySlice.read(extent, from: store.backend, into: &rows, isWanted: { isWanted($0, asChange: $1) }) {
-            deliverSlice(rows, store, into: &outputs)
+            deliverSlice(rows, through: end, store, into: &outputs)
             advanceCandidates(past: end)
         } else {
             for place in scratch.touched.indices { forgetMatches(of: scratch.touched[place]) }
@@ -146,7 +146,8 @@ extension WatchHub {
         return isTaken
     }
 
-    private mutating func deliverSlice(_ rows: borrowing ChangeSet, _ store: borrowing Store, into outputs: inout WatchOutputs) {
+    /// `end`: the last revision that was read. Clients resume after a header's revision, so it must not be ahead of the events that were sent.
+    private mutating func deliverSlice(_ rows: borrowing ChangeSet, through end: Int64, _ store: borrowing Store, into outputs: inout WatchOutputs) {
         guard let lastMain = rows.changes.last?.revision.main else { return }
         scratch.beginDelivery(changes: rows.changes.count)
         let bytesMax = outputs.events.count + limits.eventBytesPerCall
@@ -176,7 +177,7 @@ extension WatchHub {
                     watchers[Int(watcher)].options.insert(.wasSkipped)
                     cancelCompacted(watcher, record.next + 1, into: &outputs)
                 } else {
-                    if hasEvents { deliver(watcher, set, from: mark, revision: published, into: &outputs) }
+                    if hasEvents { deliver(watcher, set, from: mark, revision: set.omittedFrom.map { $0 - 1 } ?? end, into: &outputs) }
                     if let omitted = set.omittedFrom { postpone(watcher, from: omitted, isTooLarge: set.count == 0, into: &outputs) }
                 }
             }

@@ -119,6 +119,9 @@ package struct WatchCheck: Sendable {
         guard last <= response.header?.revision ?? 0 else {
             throw violation("events up to \(last) under a header of revision \(response.header?.revision ?? 0)", now)
         }
+        if let missed = firstExpected(from: last + 1, through: response.header?.revision ?? 0, model) {
+            throw violation("a header of revision \(response.header?.revision ?? 0) before the event of revision \(missed)", now)
+        }
         self.next = last + 1
     }
 

@@ -18,6 +18,15 @@ struct EventRun {
     var first: Int64 { marks[0].revision }
     var last: Int64 { marks[marks.count - 1].revision }
 
+    /// Upstream etcd ends a response after so many revisions, and still puts its newest revision into the header.
+    private static let upstreamRevisionsMax: Int = 1000
+
+    /// Whether events up to the header's revision may be missing. A client that resumes after that revision would skip them.
+    var mayBeCutOff: Bool {
+        guard marks.count >= Self.upstreamRevisionsMax else { return false }
+        return 1 + marks.indices.dropFirst().count { marks[$0].revision != marks[$0 - 1].revision } >= Self.upstreamRevisionsMax
+    }
+
     /// The events from `revision` on; nil if there is none.
     func suffix(from revision: Int64) -> EventRun? {
         guard first < revision else { return self }

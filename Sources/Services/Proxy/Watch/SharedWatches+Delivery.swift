@@ -10,6 +10,8 @@ extension SharedWatches {
     }
 
     mutating func deliver(_ events: EventRun, _ header: Etcdserverpb.ResponseHeader, of feed: WatchFeed) {
+        var header: Etcdserverpb.ResponseHeader = header
+        if events.mayBeCutOff { header.revision = events.last }
         // A member may send events again when a watch goes on there.
         guard let events = events.suffix(from: saturatingSum(feed.last, 1)) else { return }
         let batch = WatchFeed.Batch(header: header, events: events)

@@ -1,4 +1,6 @@
 import EtcdBase
+import EtcdWire
+import Storage
 
 /// The watchers of one stream that have lost their permission. Valid until the hub changes.
 package struct RevokedWatchers {
@@ -50,17 +52,35 @@ extension WatchHub {
     }
 
     /// Removes all watchers of a stream that is about to end, without a cancellation. A watcher gets a progress notification if its client would
-    /// otherwise resume from a compacted revision. The others get none, because an application may expect an event in every response.
-    package mutating func dismissWatchers(of id: WatchStreamID, compactRevision: Int64, into outputs: inout WatchOutputs) {
+    /// otherwise repeat an event, or resume from a compacted revision. The others get none, because an application may expect an event in every response.
+    package mutating func dismissWatchers(of id: WatchStreamID, store: borrowing Store, into outputs: inout WatchOutputs) {
         guard let stream = slot(id) else { return }
         while streams[Int(stream)].firstWatcher != Self.none {
             let watcher: UInt32 = streams[Int(stream)].firstWatcher
             let record: Watcher = watchers[Int(watcher)]
-            remove(watcher)
             let reached: Int64 = firstUnreceived(by: record) - 1
-            let hasProgress: Bool = record.state != .compacted && reached > 0 && reached <= published
-            if hasProgress, record.resumesAt < compactRevision { send(stream, .init(watchID: record.id, revision: reached), into: &outputs) }
+            let hasProgress: Bool = record.state != .compacted && record.resumesAt <= reached && reached <= store.currentRevision
+            if hasProgress, record.resumesAt < store.compactRevision || mayHaveChanged(record.selector, at: record.resumesAt, store) {
+                send(stream, .init(watchID: record.id, revision: reached), into: &outputs)
+            }
+            remove(watcher)
         }
+    }
+
+    /// A revision with more changes is not searched, because each of many watchers may ask.
+    private static var searchedRowsMax: Int { 128 }
+
+    private mutating func mayHaveChanged(_ selector: UInt32, at main: Int64, _ store: borrowing Store) -> Bool {
+        var (rows, isFound): (Int, Bool) = (0, false)
+        var matches: [UInt32] = []
+        store.backend.scanOutlines(from: Revision(main: main, sub: 0), through: Revision(main: main, sub: .max)) { _, _, row, _ in
+            rows += 1
+            if let view = try? Mvccpb.KeyValue.View(decoding: row) { selectors.match(row.subscripted(view.key), into: &matches) }
+            isFound = rows > Self.searchedRowsMax || matches.contains(selector)
+            matches.removeAll(keepingCapacity: true)
+            return !isFound
+        }
+        return isFound
     }
 
     private func firstUnreceived(by watcher: Watcher) -> Int64 { watcher.state == .live ? max(watcher.next, published + 1) : watcher.next }

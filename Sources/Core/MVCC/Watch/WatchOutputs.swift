@@ -48,7 +48,7 @@ package struct WatchOutputs: ~Copyable {
         var cancelReason = ""
         var isFragment = false
         /// With a `cancelReason`: the store's compact revision, from which etcd-proxy can tell whether its clients can resume. Others ignore field 1000.
-        var lastCompaction: Int64 = 0
+        var lastCompaction: Int64?
     }
 
     /// Adds a response, and returns its size. Requires an open stream.
@@ -80,7 +80,7 @@ package struct WatchOutputs: ~Copyable {
         heads.field(0x28, int64: head.compactRevision)
         heads.field(0x32, string: head.cancelReason)
         heads.field(0x38, bool: head.isFragment)
-        if head.lastCompaction > 0 { heads.field(1000 << 3, int64: head.lastCompaction) }
+        if let revision = head.lastCompaction { heads.field(1000 << 3, int64: max(revision, 1)) }
         return ByteRange(offset: start, count: heads.count - start)
     }
 

@@ -171,7 +171,7 @@ extension Replica {
             guard let revoked, let reason = revoked.reason else { continue }
             watches.logins.noteRevocation(on: stream)
             if watches.logins.resumes(stream), isNewlyEnabled || !revoked.hasSurvivor {
-                watches.hub.dismissWatchers(of: stream, compactRevision: state.store.compactRevision, into: &watches.outputs)
+                watches.hub.dismissWatchers(of: stream, store: state.store, into: &watches.outputs)
                 watches.refusedStreams.append((stream, reason))
             } else {
                 watches.hub.cancel(revoked, store: state.store, into: &watches.outputs)

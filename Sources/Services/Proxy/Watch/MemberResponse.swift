@@ -10,7 +10,7 @@ struct MemberResponse {
     private(set) var compactRevision: Int64 = 0
     private(set) var cancelReason = ""
     /// The member's compact revision. Only an etcd-swift member sends it, and only with a `cancelReason`.
-    private(set) var lastCompaction: Int64 = 0
+    private(set) var lastCompaction: Int64?
     private(set) var events: EventRun?
 
     init(_ message: Bytes) throws(WireError) {

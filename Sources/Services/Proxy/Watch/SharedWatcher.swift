@@ -36,6 +36,10 @@ final class SharedWatcher {
     var next: Int64 = 0
     /// The revision at which its client would create the watch again: after its last event, or where the watch began.
     var resumesAt: Int64 = 0
+    /// `resumesAt` is the revision before its first one, as etcd's Go client remembers it for a watch from the present that has had no event.
+    var resumesEarly: Bool = false
+    /// One of its feeds has had an event at that revision, or cannot tell.
+    var mayRepeat: Bool = false
 
     init(_ id: Int64, _ client: WatchingClient, _ group: WatchGroup, _ request: borrowing Etcdserverpb.WatchCreateRequest, refusal: String?) {
         self.id = id
@@ -49,6 +53,9 @@ final class SharedWatcher {
 
     /// About the memory that it costs. A key that watchers share is counted for each of them.
     var cost: Int { 512 + group.key.byteCount }
+
+    /// To be called before the watcher leaves its feed, and before its stream is ended.
+    func noteEarlyEvent() { if resumesEarly, let feed, feed.last >= resumesAt { mayRepeat = true } }
 
     /// Takes a watcher out of the list in which it has its place. The last one takes that place.
     static func remove(_ watcher: SharedWatcher, from list: inout [SharedWatcher]) {

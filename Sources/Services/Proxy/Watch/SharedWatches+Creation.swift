@@ -134,22 +134,24 @@ extension SharedWatches {
         }
         watcher.next = watcher.start == 0 ? saturatingSum(header.revision, 1) : watcher.start
         watcher.resumesAt = watcher.start == 0 ? header.revision : watcher.start
+        watcher.resumesEarly = watcher.start == 0
         watcherCount += 1
-        attach(watcher)
+        // A stream with a token is ended whenever members forget the token. The feed then has to know whether its client would repeat an event.
+        attach(watcher, readsOneMore: watcher.resumesEarly && client.resumes && client.link.metadata.token != nil && header.revision > 0)
         if watcher.next > saturatingSum(header.revision, 1) { client.link.aheadOfCluster[ObjectIdentifier(watcher)] = watcher }
     }
 
     // MARK: - Feeds
 
-    /// Gives a watcher a feed that has, or will have, everything from `next` on.
-    mutating func attach(_ watcher: SharedWatcher) {
+    /// Gives a watcher a feed that has, or will have, everything from `next` on. `readsOneMore`: a new feed begins one revision earlier.
+    mutating func attach(_ watcher: SharedWatcher, readsOneMore: Bool = false) {
         let group = watcher.group
         let present = saturatingSum(group.link.header.revision, 1)
         // A watcher from a future revision shares the feed of the present, and gets nothing before its time.
         let isPresent = watcher.next >= present
         let feed =
             group.feed(from: watcher.next, isPresent: isPresent, aheadMax: limits.revisionsAheadMax)
-            ?? openFeed(group, from: min(watcher.next, present), isPresent: isPresent)
+            ?? openFeed(group, from: min(watcher.next, present) - (readsOneMore ? 1 : 0), isPresent: isPresent)
         watcher.feed = feed
         if watcher.next > feed.last { enliven(watcher, feed) } else { setBack(watcher, feed) }
     }
@@ -203,6 +205,7 @@ extension SharedWatches {
     /// Takes a watcher from its feed, which ends with its last watcher.
     mutating func leaveFeed(_ watcher: SharedWatcher) {
         guard let feed = watcher.feed else { return }
+        watcher.noteEarlyEvent()
         unlist(watcher)
         watcher.feed = nil
         if feed.isUnused, !feed.isOver { closeFeed(feed) }

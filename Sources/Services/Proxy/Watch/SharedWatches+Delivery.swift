@@ -37,7 +37,7 @@ extension SharedWatches {
     private mutating func send(_ batch: WatchFeed.Batch, to watcher: SharedWatcher) {
         guard let events = batch.events.suffix(from: watcher.next) else { return }
         let client = watcher.client
-        watcher.resumesAt = saturatingSum(events.last, 1)
+        (watcher.resumesAt, watcher.resumesEarly, watcher.mayRepeat) = (saturatingSum(events.last, 1), false, false)
         var bytes = 0
         if watcher.takesFragments, events.marks.count >= 2, events.bytes.count + 64 >= limits.fragmentBytes {
             let fragments = events.fragments(bytesMax: limits.fragmentBytes)

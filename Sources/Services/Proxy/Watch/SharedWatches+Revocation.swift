@@ -44,15 +44,17 @@ extension SharedWatches {
         }
     }
 
-    /// Ends a stream so that its client logs in again. A watch first gets a progress notification if its client would otherwise resume from a
-    /// compacted revision.
+    /// Ends a stream so that its client logs in again. A watch first gets a progress notification if its client might otherwise repeat an event,
+    /// or resume from a compacted revision.
     mutating func dismiss(_ client: WatchingClient, _ message: String) {
         let resumed: [SharedWatcher] = client.resumes ? client.watchers.values.filter { $0.feed != nil || client.revoked[$0.id] != nil } : []
-        for watcher in resumed.ordered(by: { $0.id < $1.id }) where watcher.resumesAt < client.link.lastCompaction {
+        for watcher in resumed.ordered(by: { $0.id < $1.id }) {
+            watcher.noteEarlyEvent()
+            guard watcher.mayRepeat || watcher.resumesAt < client.link.lastCompaction ?? .max else { continue }
             var header: Etcdserverpb.ResponseHeader = client.link.header
             let delivered: Int64 = watcher.state == .live ? watcher.feed?.position ?? 0 : 0
             header.revision = max(watcher.next - 1, delivered)
-            let hasProgress: Bool = header.revision > 0 && header.revision <= client.link.header.revision
+            let hasProgress: Bool = header.revision >= watcher.resumesAt && header.revision <= client.link.header.revision
             if hasProgress { orders.respond(client.id, .with(watcher.id, header)) }
         }
         end(client, message)

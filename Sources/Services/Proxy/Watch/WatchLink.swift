@@ -13,8 +13,8 @@ final class WatchLink {
     var clients: [UInt64: WatchingClient] = [:]
     /// The clients for which cancellations are held back.
     var revokedClients: [UInt64] = []
-    /// The compact revision that came with the last refusal or cancellation.
-    var lastCompaction: Int64 = 0
+    /// The compact revision that came with the last refusal or cancellation. Nil if the member does not tell, so that any revision may be compacted.
+    var lastCompaction: Int64?
     var groups: [WatchKey: WatchGroup] = [:]
     /// That with the greatest revision of all headers that members have sent. The cluster is at least there.
     private(set) var header = Etcdserverpb.ResponseHeader()

@@ -17,14 +17,16 @@ struct ForwardedLeaseCall {
     private let revision: Int64
     /// What was committed then. It is applied before the call is answered here.
     let committed: LogIndex
+    /// The first round of heartbeats that can begin after the call's arrival (`LeaseLeadership`).
+    let firstRound: UInt64
     let arrival: Instant
     let deadline: Instant
     let isFromPeer: Bool
     let isRenewal: Bool
-    /// Only a renewal from another member has one.
+    /// Only a call from another member has one.
     let sender: SenderTerm?
 
-    init(_ origin: WaitingRequest, revision: Int64, committed: LogIndex, now: Instant, timeout: Interval) throws(CallError) {
+    init(_ origin: WaitingRequest, revision: Int64, committed: LogIndex, firstRound: UInt64, now: Instant, timeout: Interval) throws(CallError) {
         let method = origin.request.method
         let message = origin.block.span.subscripted(origin.request.range)
         let isFromPeer = method == .peerLeaseKeepAlive || method == .peerLeaseTimeToLive
@@ -37,7 +39,8 @@ struct ForwardedLeaseCall {
             (lease, withKeys) = (LeaseID(request.id), request.keys)
         }
         (self.origin, self.revision, self.committed, self.isFromPeer, self.isRenewal) = (origin, revision, committed, isFromPeer, isRenewal)
-        sender = method == .peerLeaseKeepAlive ? try? SenderTerm.decode(message) : nil
+        sender = isFromPeer ? try? SenderTerm.decode(isRenewal ? message : LeaseInternal.inner(message)) : nil
+        self.firstRound = firstRound
         (arrival, deadline) = (now, now + timeout)
     }
 
@@ -46,7 +49,7 @@ struct ForwardedLeaseCall {
 
     /// What the leader is asked.
     func question(from sender: SenderTerm) -> (method: RequestMethod, body: Bytes) {
-        guard isRenewal else { return (.peerLeaseTimeToLive, LeaseInternal.request(lease, withKeys: withKeys)) }
+        guard isRenewal else { return (.peerLeaseTimeToLive, LeaseInternal.request(lease, withKeys: withKeys, from: sender)) }
         var body = ByteBuffer(capacity: 64)
         Etcdserverpb.LeaseKeepAliveRequest.with { $0.id = lease.rawValue }.encode(into: &body)
         sender.encode(into: &body)
@@ -105,15 +108,12 @@ struct ForwardedLeaseCall {
 
 /// leasepb.LeaseInternalRequest and LeaseInternalResponse. Both consist of one message as field 1.
 enum LeaseInternal {
-    static func request(_ lease: LeaseID, withKeys: Bool) -> Bytes {
-        let inner = Etcdserverpb.LeaseTimeToLiveRequest.with {
-            $0.id = lease.rawValue
-            $0.keys = withKeys
-        }
-        var buffer = ByteBuffer(capacity: inner.encodedSize + 4)
-        buffer.append(0x0A)
-        buffer.append(varint: UInt64(inner.encodedSize))
-        inner.encode(into: &buffer)
+    static func request(_ lease: LeaseID, withKeys: Bool, from sender: SenderTerm) -> Bytes {
+        var inner = ByteBuffer(capacity: 64)
+        Etcdserverpb.LeaseTimeToLiveRequest.with { ($0.id, $0.keys) = (lease.rawValue, withKeys) }.encode(into: &inner)
+        sender.encode(into: &inner)
+        var buffer = ByteBuffer(capacity: inner.count + 4)
+        buffer.appendField(0x0A, inner.span)
         return Bytes(buffer.freeze())
     }
 
@@ -134,7 +134,7 @@ enum LeaseInternal {
 
     /// The bytes of field 1.
     @_lifetime(copy span)
-    private static func inner(_ span: RawSpan) throws(WireError) -> RawSpan {
+    static func inner(_ span: RawSpan) throws(WireError) -> RawSpan {
         var cursor = try FieldCursor(span)
         guard !cursor.isAtEnd, try cursor.tag(span).rawValue == 0x0A else { throw .truncated(at: cursor.position) }
         let count = try cursor.varint(span)

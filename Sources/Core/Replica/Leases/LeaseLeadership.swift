@@ -7,6 +7,8 @@ import StateMachine
 ///
 /// A leader answers a renewal only if a majority has confirmed it in a round of heartbeats that began at most half a tick before the renewal came.
 /// Its successor is elected after that round, and so need not lengthen leases by more than a tick. A `SenderTerm` can replace the round.
+///
+/// A time to live, and the answer that a lease does not exist, need a round that began after the call came, like a linearizable read.
 struct LeaseLeadership {
     /// The deadlines that a new leader asks its predecessor for.
     private struct Inheritance {
@@ -21,10 +23,11 @@ struct LeaseLeadership {
 
     /// When the last round began that has confirmed this leader in its present term.
     private var confirmedAt: Instant?
+    private var confirmedContext: UInt64 = 0
     /// The unconfirmed rounds, oldest first. They overlap on a slow link, so that a renewal waits for only one round trip.
     private var rounds: [(context: UInt64, term: Term, beganAt: Instant)] = []
     /// Read barriers count from 1.
-    private var nextContext: UInt64 = 1 << 63
+    private(set) var nextContext: UInt64 = 1 << 63
     private(set) var isConfirmationWanted = false
     /// A round has ended since the calls that wait were last looked at.
     private var hasNews = false
@@ -71,6 +74,12 @@ struct LeaseLeadership {
         return isFresh(confirmedAt, 2)
     }
 
+    /// Whether the round with this context, or a later one, has confirmed this leader. If none is under way, it asks for one.
+    mutating func isConfirmed(since context: UInt64) -> Bool {
+        if max(confirmedContext, rounds.last?.context ?? 0) < context { isConfirmationWanted = true }
+        return confirmedContext >= context
+    }
+
     mutating func confirm(with raft: inout RaftNode, now: Instant) {
         isConfirmationWanted = false
         guard raft.isLeader else { return }
@@ -83,12 +92,12 @@ struct LeaseLeadership {
     mutating func confirmed(_ context: UInt64, _ raft: borrowing RaftNode) {
         // Raft passes the question of a former leader on to the next one.
         guard let position = rounds.firstIndex(where: { $0.context == context }), raft.isLeader, raft.term == rounds[position].term else { return }
-        confirmedAt = rounds[position].beganAt
+        (confirmedAt, confirmedContext) = (rounds[position].beganAt, context)
         rounds.removeFirst(position + 1)
         hasNews = true
     }
 
-    private mutating func reset() { (confirmedAt, rounds, isConfirmationWanted, inheritance) = (nil, [], false, nil) }
+    private mutating func reset() { (confirmedAt, confirmedContext, rounds, isConfirmationWanted, inheritance) = (nil, 0, [], false, nil) }
 
     // MARK: Changes of the leader
 

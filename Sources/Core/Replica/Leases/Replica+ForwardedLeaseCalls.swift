@@ -10,8 +10,8 @@ import StateMachine
 extension Replica {
     mutating func admitLeaseCall(_ request: Request, _ batch: RequestBatch, into effects: inout Effects) throws(CallError) {
         let call = try ForwardedLeaseCall(
-            WaitingRequest(request, of: batch), revision: state.store.currentRevision, committed: raft.committed, now: now,
-            timeout: configuration.requestTimeout)
+            WaitingRequest(request, of: batch), revision: state.store.currentRevision, committed: raft.committed,
+            firstRound: leaseLeadership.nextContext, now: now, timeout: configuration.requestTimeout)
         if state.auth.isEnabled, !call.isFromPeer { try state.requireUser(try user(call.origin.caller, in: call.origin.block)) }
         if answerHere(call, effects.responses[Int(call.loop)]) { return }
         if call.isRenewal { try call.checkRenewal(&state, now: now) }
@@ -91,9 +91,15 @@ extension Replica {
     }
 
     private mutating func mayAnswer(_ call: ForwardedLeaseCall) -> Bool {
-        guard call.isRenewal else { return !isInheritingLeases }
-        if let sender = call.sender, raft.isLeadershipConfirmed(by: sender.member, in: sender.term) { return true }
-        return raft.isOnlyVoter || leaseLeadership.mayRenew(arrival: call.arrival)
+        guard call.isRenewal else { return !isInheritingLeases && hasLed(since: call) }
+        return needsNoRound(call) || leaseLeadership.mayRenew(arrival: call.arrival)
+    }
+
+    /// Whether it is certain that no other leader was elected before the call arrived.
+    private mutating func hasLed(since call: ForwardedLeaseCall) -> Bool { needsNoRound(call) || leaseLeadership.isConfirmed(since: call.firstRound) }
+
+    private func needsNoRound(_ call: ForwardedLeaseCall) -> Bool {
+        raft.isOnlyVoter || call.sender.map { raft.isLeadershipConfirmed(by: $0.member, in: $0.term) } == true
     }
 
     private mutating func renewHere(_ call: ForwardedLeaseCall, _ responses: ResponseBuilder) -> Bool {
@@ -109,7 +115,9 @@ extension Replica {
             if mustPropose { proposeCheckpoints([(call.lease, 0)]) }
             state.lessor.keep(call.lease, now: now)
             return false
-        case .unknown: call.answerRenewal(ttl: nil, stamp: stamp, state, responses)
+        case .unknown:
+            guard hasLed(since: call) else { return false }
+            call.answerRenewal(ttl: nil, stamp: stamp, state, responses)
         // The lease may continue under another leader if its revocation is lost.
         case .expired, .notPrimary: return false
         }

@@ -1,10 +1,10 @@
 import EtcdBase
 import EtcdWire
 
-/// The member that forwards a renewal, and its term after the client's call arrived.
+/// The member that forwards a call about a lease, and its term after the client's call arrived.
 ///
 /// If that member and the leader of the term are a majority, no later leader was elected before the call began. The leader then needs no round of
-/// heartbeats, so the renewal takes one round trip, as in upstream etcd. Members that do not know the two extra fields ignore them.
+/// heartbeats, so the call takes one round trip, as in upstream etcd. Members that do not know the two extra fields ignore them.
 struct SenderTerm {
     var member: MemberID = .zero
     var term: Term = .zero
@@ -19,7 +19,7 @@ struct SenderTerm {
         buffer.append(varint: term.rawValue)
     }
 
-    /// Reads the fields from a `LeaseKeepAliveRequest`, which consists only of varints. A missing field is zero.
+    /// Reads the fields from a `LeaseKeepAliveRequest` or `LeaseTimeToLiveRequest`, which consist only of varints. A missing field is zero.
     static func decode(_ request: RawSpan) throws(WireError) -> SenderTerm {
         var sender = SenderTerm()
         var cursor = try FieldCursor(request)

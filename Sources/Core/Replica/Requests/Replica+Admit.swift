@@ -41,9 +41,7 @@ extension Replica {
                 case .leaseGrant: try admitLeaseGrant(request, batch)
                 case .leaseRevoke: try admitLeaseRevoke(request, batch)
                 case .leaseKeepAlive, .leaseTimeToLive: try admitLeaseCall(request, batch, into: &effects)
-                case .leaseLeases:
-                    let waiting = WaitingRequest(request, of: batch)
-                    if !waitsForTurn(waiting, isLong: true) { try answer(waiting, responses) }
+                case .leaseLeases: try gather(request, batch)
                 case .watch:
                     let isAllowed = try watch(request, batch, responses)
                     responses.audit?.end(request.ticket, code: isAllowed ? 0 : GRPCError.permissionDenied.code)

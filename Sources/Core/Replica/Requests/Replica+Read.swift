@@ -149,6 +149,7 @@ extension Replica {
             case .downgrade: try downgradeBehindBarrier(read, responses)
             case .authenticate: try beginLogin(read, into: &effects)
             case .v2: answerV2(read, responses)
+            case .leaseLeases: if !waitsForTurn(read, isLong: true) { try answer(read, responses) }
             case .watch: try endWatchFromLostHistory(read)
             case .range, .txn: try query(read, askedAt: askedAt, responses, into: &effects)
             default: try answer(read, responses)

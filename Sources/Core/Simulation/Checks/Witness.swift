@@ -48,6 +48,8 @@ package final class Witness: WorldObserver {
 
     package func report(_ violation: Violation) { violations.append(violation) }
 
+    private var leaseHistory: LeaseHistory = .init()
+
     private func guarding(_ body: () throws(Violation) -> Void) {
         do throws(Violation) { try body() } catch { violations.append(error) }
     }
@@ -93,6 +95,7 @@ package final class Witness: WorldObserver {
             revisions.append(model.revision)
             compactions.append(model.compactRevision)
             if model.revision >= positions.count { positions.append(position) }
+            if request?.leaseGrant != nil || request?.leaseRevoke != nil { leaseHistory.note(Set(model.leases.keys), at: position) }
             if request?.authenticate != nil { logins.applied(at: position, now) }
             if let request, let reply { try settle(request, reply, at: now) }
             if request == nil, entry.kind == .normal, !entry.data.isEmpty { v2?.applied(entry.data, at: position, now: now) }
@@ -154,12 +157,15 @@ package final class Witness: WorldObserver {
                 case .leaseTimeToLive(let response): try judge(operation, response)
                 case .hashKV(let response): try judge(operation, response)
                 case .leaseKeepAlive(let response):
-                    guard response.ttl > 0 else { return }
+                    guard response.ttl > 0 else { return try judge(operation, lease: response.id, exists: false) }
                     leases.renewed(response.id, ttl: response.ttl, invoked: operation.invoked)
                 case .authenticate:
                     if case .authenticate(let request) = operation.request { try judgeLogin(operation, request, succeeded: true) }
                 case .changeUsers: if case .changeUsers(let change) = operation.request { try judgeChange(operation, change, refusal: nil) }
-                case .leaseLeases, .memberList: return
+                case .leaseLeases(let response):
+                    let listed: Set<Int64> = Set(response.leases.map(\.id))
+                    guard leaseHistory.held(since: operation.floor, { $0 == listed }) else { throw Wrong(.linearizability, "a stale list of leases") }
+                case .memberList: return
                 }
             } catch {
                 throw Violation(error.rule, "\(error.text): \(operation)", at: now)
@@ -278,7 +284,13 @@ package final class Witness: WorldObserver {
         }
     }
 
+    private func judge(_ operation: Operation, lease: Int64, exists: Bool) throws(Wrong) {
+        guard !leaseHistory.held(since: operation.floor, { $0.contains(lease) == exists }) else { return }
+        throw Wrong(.linearizability, "stale: the lease \(exists ? "had ended before the call" : "existed during the whole call")")
+    }
+
     private func judge(_ operation: Operation, _ response: Etcdserverpb.LeaseTimeToLiveResponse) throws(Wrong) {
+        try judge(operation, lease: response.id, exists: response.grantedTTL > 0)
         guard response.ttl >= 0, case .leaseTimeToLive(let request) = operation.request else { return }
         let revision = response.header?.revision ?? 0
         guard revision <= model.revision else { throw Wrong(.lease, "answered at revision \(revision), but the log is at \(model.revision)") }

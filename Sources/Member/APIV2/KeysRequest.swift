@@ -30,7 +30,7 @@ package struct KeysRequest {
         message.sorted = try parameters.bool("sorted") ?? false
         message.wait = try parameters.bool("wait") ?? false
         message.dir = try parameters.bool("dir") ?? false
-        message.quorum = try parameters.bool("quorum") ?? false
+        message.quorum = try parameters.bool("quorum") ?? (["GET", "HEAD"].contains(request.method) && !message.wait)
         message.stream = try parameters.bool("stream") ?? false
         guard !message.wait || request.method == "GET" else {
             throw V2Error(.invalidField, "\"wait\" can only be used with GET requests")

@@ -206,7 +206,9 @@ struct Contender: Sendable {
     }
 
     private mutating func claimed(_ response: Etcdserverpb.TxnResponse) -> [CoordinationStep] {
-        response.succeeded ? stand(response) : end(.fail(code: 2, text: expiredText))
+        if response.succeeded { return stand(response) }
+        // The key of a call that had failed was deleted before this call could take it over. If the lease has ended, entering fails too.
+        return written == 0 && !isAbandoned ? enter() : end(.fail(code: 2, text: expiredText))
     }
 
     /// The key is as this call has written it.

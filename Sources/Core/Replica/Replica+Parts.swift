@@ -68,6 +68,7 @@ extension Replica {
         admitWaitingDeletions(into: &effects)
         reads.repeatConfirmation(with: &raft)
         trackedCalls.tick(callWindow, now: now, effects.responses)
+        releaseAbandonedLocks()
         usage.tick(now: now)
         superviseMembers(into: &effects)
         forgetSharedEntries()

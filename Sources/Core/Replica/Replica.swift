@@ -38,6 +38,7 @@ package struct Replica: ~Copyable {
     var fences: FenceTracking
     /// What became of the proxies' calls, and the proxies that wait to be told.
     var trackedCalls: TrackedCalls
+    var abandonedLocks: AbandonedLocks = .init()
     /// What was known to be committed when the member started. It may have to be applied again.
     private(set) var committedAtStart: LogIndex
     /// Linearizable reads that wait until enough is applied.

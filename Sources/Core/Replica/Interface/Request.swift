@@ -72,6 +72,9 @@ package struct Request: Sendable {
     /// The request's protobuf bytes in the batch's block.
     package var range: ByteRange
 
+    /// Set in the tickets under which the Lock and Election services ask on behalf of their callers.
+    @inlinable package static var coordinationBit: UInt64 { 1 << 63 }
+
     package init(ticket: UInt64, method: RequestMethod, caller: UInt16 = 0, range: ByteRange) {
         self.ticket = ticket
         self.method = method

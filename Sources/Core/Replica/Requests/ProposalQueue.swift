@@ -53,7 +53,10 @@ struct ProposalQueue: ~Copyable {
     /// The client of a proposal that was applied. Nil if none waits.
     mutating func take(_ id: UInt64) -> WaitingClient? { clients.take(id) }
 
-    mutating func takeExpired(now: Instant) -> WaitingClient? { clients.takeExpired(now: now) }
+    mutating func takeExpired(now: Instant) -> (id: UInt64, client: WaitingClient)? {
+        let id: UInt64 = clients.firstID
+        return clients.takeExpired(now: now).map { (id, $0) }
+    }
 
     /// No more proposals are accepted while there is no leader to take them.
     var isFull: Bool { heldBytes > Self.heldBytesMax }

@@ -175,6 +175,7 @@ extension Replica {
         do throws(StoreError) {
             try RequestValidation.check(state.plan, in: message, operationsMax: configuration.maxTxnOps)
         } catch { throw CallError(error) }
+        if request.ticket & Request.coordinationBit != 0 { abandonedLocks.noteRequest(message, retryAt: now + configuration.electionTimeout) }
         let keys = state.store.keysAtOnce(state.plan, in: message)
         if keys > Self.keysOfShortTxn {
             if !batch.isItsTurn, waitsForTurn(WaitingRequest(request, of: batch)) { return }

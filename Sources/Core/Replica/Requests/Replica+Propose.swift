@@ -102,9 +102,10 @@ extension Replica {
 
     /// Answers the clients whose proposals were not applied in time.
     mutating func expireProposals(into effects: inout Effects) {
-        while let client = proposals.takeExpired(now: now) {
+        while let (id, client) = proposals.takeExpired(now: now) {
             counted.failedProposals += 1
             guard client.ticket != 0 else { continue }
+            if client.method == .txn, client.ticket & Request.coordinationBit != 0 { abandonedLocks.noteTimeout(of: id) }
             effects.responses[Int(client.loop)].fail(
                 client.ticket, client.method, timeout(since: client.deadline - configuration.requestTimeout))
             if client.method == .authenticate { passwords.forgetLogins(before: now) }

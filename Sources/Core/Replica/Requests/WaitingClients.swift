@@ -27,7 +27,7 @@ struct WaitingClient {
 /// The ring is in the order of the deadlines too.
 struct WaitingClients {
     /// Id of the client at `head`. The ring holds the ids `firstID ..< firstID + count`.
-    private var firstID: UInt64
+    private(set) var firstID: UInt64
     private var ring: [WaitingClient] = []
     private var head = 0
     private var count = 0

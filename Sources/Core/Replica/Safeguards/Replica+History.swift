@@ -55,6 +55,7 @@ extension Replica {
 
     mutating func meet(_ encounter: Encounter, into effects: inout Effects) {
         guard !sites.isFencedForGood else { return }
+        if encounter.answer == .accepted { abandonedLocks.notePeer(encounter.target, isUpstream: encounter.peer.program == .upstream) }
         history.note(encounter, historyFacts, now: now)
         weighDisputes(into: &effects)
     }

@@ -72,6 +72,7 @@ extension Replica {
     @inline(__always)
     private mutating func applyWithoutClient(_ request: CommittedRequest, _ entry: Entry, into effects: inout Effects) -> EntryOutcome {
         let data = entry.data.span
+        let revision: Int64 = state.store.currentRevision
         let applied: AppliedRequest
         if let call = CallOutcomes.id(in: data) {
             applied = trackedCalls.apply(request, call, entry, to: &state, stamp: stamp, now: now)
@@ -81,6 +82,9 @@ extension Replica {
         }
         noteApplied(request, entry, applied.result, answerBytes: 0, into: &effects)
         react(to: applied.notices)
+        if abandonedLocks.takeOverdue(request.id), state.store.currentRevision > revision {
+            abandonedLocks.noteLateWrite(data.subscripted(request.body), revision: state.store.currentRevision, now: now)
+        }
         return applied.result.isFailure ? .ignored : .applied
     }
 

@@ -20,7 +20,7 @@ struct OpenCoordination {
     var unreported = 0
 
     /// No `StreamHandle` uses it.
-    static let ticketBit: UInt64 = 1 << 63
+    static let ticketBit: UInt64 = Request.coordinationBit
 }
 
 /// The Lock and Election services. `EtcdCoordination` decides; this carries its steps out. Loop's thread.

@@ -42,7 +42,7 @@ package struct UserCalls {
     private func enable(_ dialogue: inout Dialogue) throws(Interruption) -> PlainAnswer {
         try allow("GET", "PUT", "DELETE")
         if method != "GET" { try dialogue.requireRoot() }
-        let isEnabled = try dialogue.node("/enabled", isFresh: method != "GET").map { $0.text == "true" } ?? false
+        let isEnabled = try dialogue.node("/enabled", isFresh: true).map { $0.text == "true" } ?? false
         switch method {
         case "PUT":
             guard !isEnabled else { throw .refused(409, "auth: already enabled") }

@@ -14,7 +14,7 @@ import Testing
 
     private func add(_ method: RequestMethod = .leaseKeepAlive) throws(CallError) -> UInt64 {
         let request = bench.request(method, Etcdserverpb.LeaseKeepAliveRequest.with { $0.id = 5 })
-        return try calls.add(try ForwardedLeaseCall(request, revision: 1, committed: .zero, now: bench.now, timeout: .seconds(7)))
+        return try calls.add(try ForwardedLeaseCall(request, revision: 1, committed: .zero, firstRound: 0, now: bench.now, timeout: .seconds(7)))
     }
 
     private func step(_ number: UInt64, after time: Interval = .zero, hasOtherLeader: Bool = true) -> ForwardedLeaseCalls.Step {

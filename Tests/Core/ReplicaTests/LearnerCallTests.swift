@@ -1,3 +1,4 @@
+import Cluster
 import EtcdBase
 import EtcdWire
 import Replica
@@ -44,5 +45,34 @@ import Testing
         #expect(cluster.refusal(learner, .range, Etcdserverpb.RangeRequest.with { ($0.key, $0.rangeEnd) = (Array("health".utf8), [0]) }) == refused)
         #expect(cluster.refusal(learner, .put, put("health", "v")) == refused)
         #expect(cluster.refusal(learner, .alarm, Etcdserverpb.AlarmRequest.with { $0.action = .deactivate }) == refused)
+    }
+
+    @Test func `a learner refuses to remove a voter that only it cannot reach`() throws {
+        let (cluster, learner) = try clusterWithLearner()
+        let voters = cluster.followers.filter { $0.id != learner.id }
+        cluster.kill(voters[0])
+        cluster.settle()
+        learner.step(.link(voters[1].id, isUp: false), now: cluster.now)
+        #expect(cluster.remove(voters[1].id.rawValue, through: learner) == "etcdserver: unhealthy cluster")
+    }
+
+    @Test func `the leader drops a removal that leaves only voters that it cannot reach`() throws {
+        let (cluster, learner) = try clusterWithLearner()
+        let leader = try #require(cluster.leader)
+        let voters = cluster.followers.filter { $0.id != learner.id }
+        leader.step(.link(voters[0].id, isUp: false), now: cluster.now)
+        #expect(cluster.remove(voters[1].id.rawValue, through: learner) != nil)
+        #expect(leader.status.members.contains { $0.id == voters[1].id })
+    }
+
+    @Test(arguments: [1, 2]) func `all members decide about a learner by the limit of the member that was asked`(limit: Int) throws {
+        let cluster = try TestCluster { id, configuration in configuration.maxLearners = id == 1 ? limit : 3 - limit }
+        cluster.elect()
+        cluster.connect()
+        try #require(try cluster.add("http://first:2380", isLearner: true, through: cluster.members[0]) != nil)
+        let second = try cluster.add("http://second:2380", isLearner: true, through: cluster.members[0])
+        #expect((second != nil) == (limit == 2))
+        cluster.advance(.seconds(1))
+        #expect(cluster.members.map(\.status.members.count) == [3 + limit, 3 + limit, 3 + limit])
     }
 }

@@ -67,6 +67,15 @@ class Deployment:
 
     def watch(self, *keys: bytes):
         """Upstream's etcdctl and ours each watch these keys on one stream."""
+        self.start_watchers(b"".join(b"watch --rev=1 %s\n" % key for key in keys))
+        for key in keys:
+            self.expect(self.put(key))
+
+    def watch_from_now(self, key: bytes):
+        self.start_watchers(b"watch %s\nprogress\n" % key)
+        self.expect("progress notify")
+
+    def start_watchers(self, commands: bytes):
         for name, program in {"upstream": paths.ETCDCTLS["3.5.16"], "ours": paths.ETCDCTL}.items():
             self.outputs.append(self.folder / name)
             file = self.stack.enter_context(self.outputs[-1].open("w"))
@@ -74,9 +83,7 @@ class Deployment:
             process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=file, stderr=file, bufsize=0, env=ctl.environment() | self.variables)
             self.stack.enter_context(process)
             self.stack.callback(process.kill)
-            process.stdin.write(b"".join(b"watch --rev=1 %s\n" % key for key in keys))
-        for key in keys:
-            self.expect(self.put(key))
+            process.stdin.write(commands)
 
     def texts(self) -> list[str]:
         return [path.read_text() for path in self.outputs]
@@ -128,6 +135,15 @@ def test_upstreams_client_gets_no_response_without_events_if_it_can_resume(deplo
     deployment.call("AuthEnable")
     deployment.expect(deployment.put(b"a"))
     assert "progress notify" not in deployment.texts()[0]
+
+
+@pytest.mark.parametrize("credential", ["simple"])
+def test_upstreams_client_gets_no_event_from_before_its_watch(deployment):
+    before = deployment.put(b"a")
+    deployment.watch_from_now(b"a")
+    deployment.call("AuthEnable")
+    deployment.expect(deployment.put(b"a"))
+    deployment.expect(before, count=0)
 
 
 def test_a_restart_behind_the_proxy_sends_upstreams_client_no_response_without_events(tmp_path):

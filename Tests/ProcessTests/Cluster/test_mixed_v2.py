@@ -14,7 +14,7 @@ FLAGS = {"3.5.16": ["--enable-v2"], "ours": ["--max-cluster-version", "3.5"]}
 def tree(member) -> tuple:
     """What the member itself has, without asking the others, and its index."""
     connection = Connection(member)
-    _, headers, text = connection.ask("GET", f"{KEYS}/?recursive=true&sorted=true")
+    _, headers, text = connection.ask("GET", f"{KEYS}/?recursive=true&sorted=true&quorum=false")
     connection.close()
 
     def shape(node):

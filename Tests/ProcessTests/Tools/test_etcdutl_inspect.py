@@ -427,6 +427,17 @@ def test_the_newest_member_is_found_by_its_log(clusters, kind):
     assert "most voters were not compared" in utl("inspect", "newest", behind.data).stderr
 
 
+def test_a_member_whose_alarm_is_only_in_the_logs_is_not_the_newest(clusters):
+    cluster = clusters("ours", "ours", "ours", flags=["--backend-batch-interval=1h"])
+    corrupt = cluster.leader()
+    corrupt.call("Alarm", action="ACTIVATE", alarm="CORRUPT", memberID=corrupt.id)
+    for member in cluster.members:
+        member.kill()
+    found = report("inspect", "newest", corrupt.data, *(member.data for member in cluster.members if member is not corrupt))
+    assert found["newest"] != str(corrupt.data)
+    assert any("the alarm CORRUPT" in warning for warning in found["warnings"])
+
+
 @pytest.mark.parametrize("kind", KINDS)
 def test_a_learner_may_be_the_newest_and_a_removed_member_is_named(clusters, kind, tmp_path):
     cluster = clusters(kind, flags=["--strict-reconfig-check=false"])

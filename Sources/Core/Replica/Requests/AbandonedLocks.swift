@@ -1,6 +1,8 @@
+import Cluster
 import EtcdBase
 import EtcdWire
 import MVCC
+import Raft
 import StateMachine
 
 /// Keys of the Lock and Election services whose callers got an error or have left. Decides when this member deletes them. Owned by the replica's thread.

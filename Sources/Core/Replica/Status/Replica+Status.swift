@@ -20,7 +20,7 @@ extension Replica {
         (status, raft.mayNotLead) = (next, sites.restriction != nil)
         guard next.isFenced else { return }
         // Their entries stay in this member's data, and are in no cluster.
-        while let client = proposals.takeExpired(now: .distantFuture) {
+        while let (_, client) = proposals.takeExpired(now: .distantFuture) {
             if client.ticket != 0 { effects.responses[Int(client.loop)].fail(client.ticket, client.method, .timeout) }
         }
         if sites.isFencedForGood { raft.withdraw() } else { raft.suspend() }

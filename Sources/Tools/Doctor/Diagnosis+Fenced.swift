@@ -16,7 +16,7 @@ extension Diagnosis {
             let keepOwn: String =
                 canBeKept
                 ? "run `etcdctl --endpoints=\(member.endpoint) cluster keep`. You need not restart the fenced members"
-                : "restart the fenced members. If the log asks for it, start one of them with --force-new-cluster"
+                : "start one of the fenced members with --force-new-cluster"
             let cure: String =
                 keepOther + "To use this member's data instead, stop the other history permanently, and \(keepOwn). See docs/reference/histories.md."
             let place: String = member.otherSide.flatMap { $0.isEmpty ? nil : " The other history is at \($0.joined(separator: ", "))." } ?? ""

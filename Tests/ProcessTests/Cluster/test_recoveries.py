@@ -213,16 +213,17 @@ def test_a_fence_outlasts_a_stop_of_the_recovery_and_ends_when_the_original_dire
     cluster.same_hash()
 
 
-@pytest.mark.bounded(900)
 def test_fenced_members_serve_again_by_the_advice_when_the_recovery_is_given_up(clusters, tmp_path):
-    until(lambda: time.monotonic() > 600, "a stored fence expires only on a machine that has been up for ten minutes", deadline=600)
     cluster, _ = recover_while_the_others_are_down(clusters, tmp_path)
     first, *old = cluster.members
     first.kill()
-    assert "stop the recovered members for good, and restart the fenced ones" in old[0].log()
-    assert "restart the fenced members" in until(lambda: findings(old), "the finding")[0]["cure"]
+    assert "cluster keep" in old[0].log() and "cluster keep" in until(lambda: findings(old), "the finding")[0]["cure"]
     kill(old)
     spawn(old)
+    for member in old:
+        wait_fenced(member)
+    throughout(20, lambda: old[0].answer("Range", key=b"k", timeout=1).code != "OK", "a fence that outlasts the recovered member", pause=1)
+    ctl.run(paths.ETCDCTL, old[0].address, "cluster", "keep", "--yes")
     assert until(lambda: old[0].get(b"k"), cluster.tails) == b"original"
     until(lambda: old[0].put(b"k", b"later"), cluster.tails)
     assert [until(lambda member=member: member.get(b"k"), cluster.tails) for member in old] == [b"later"] * 2

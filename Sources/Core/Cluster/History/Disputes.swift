@@ -29,10 +29,8 @@ package struct Disputes: Sendable {
     private static let callersMax: Int = 256
     /// How long a newcomer waits for the dials and answers of peers that are running.
     package static let listeningTime: Interval = .milliseconds(1500)
-    /// How long a newcomer waits for a peer that has stopped it before, and that may still be booting after a power cut.
+    /// How long a forced start waits for a peer that has stopped it before, and that may still be booting after a power cut.
     package static let bootTime: Interval = .seconds(15)
-    /// A stored fence also holds until the machine has been up for this long, because machines boot minutes apart after a power cut.
-    package static let machineBootTime: Interval = .seconds(600)
 
     package init(patience: Interval) { self.patience = patience }
 

@@ -50,8 +50,6 @@ package struct HistoryWatch {
     private var abstainsUntil: Instant?
     /// The member has begun to serve clients with a quorum, and has not lost that quorum since.
     private var isInService: Bool = false
-    /// The member has been fenced by a recovery that has answered since the process started.
-    private var hasMetRecovery: Bool = false
     /// See `MemberHistory.lastWriteSeconds`.
     private var lastWriteSeconds: Int64 = 0
     private var lastSample: (revision: Int64, seconds: Int64) = (0, 0)
@@ -103,11 +101,7 @@ package struct HistoryWatch {
         standing.revision = facts.revision
         standing.rivals = record.rivals
         standing.overruledRivals = record.overruledRivals
-        // A stored fence expires if the recovery does not answer after a restart. Otherwise stopping a mistaken recovery would not undo it.
-        // The monotonic clock counts from the boot of the machine.
-        let mayFollowPowerCut: Bool = now.nanoseconds < Disputes.machineBootTime.nanoseconds
-        let fenceHolds: Bool = hasMetRecovery || facts.uptime < Disputes.bootTime || mayFollowPowerCut
-        if fenceHolds { standing.supersededAt = facts.fence.supersededAt }
+        standing.supersededAt = facts.fence.supersededAt
         // The first leader has term 2.
         standing.hasHadLeader = facts.lastEntry.term != Term(1) || facts.hasSeenLeader
         // An entry that is not applied yet may be a write that another member has acknowledged.
@@ -225,7 +219,6 @@ package struct HistoryWatch {
         case .takenOver(let peer, let shared):
             return [.store(.fence(reason: texts.takenOver(by: peer), by: evidence.rivals, sharedRevision: shared))]
         case .superseded(let peer, let shared):
-            hasMetRecovery = true
             return [.store(.supersede(at: peer, by: evidence.rivals, sharedRevision: shared))]
         }
     }
@@ -292,7 +285,6 @@ package struct HistoryWatch {
         let added: [UInt64] = Set(rivals.map(\.fingerprint)).ordered()
         let earlier: [UInt64] = record.overruledRivals.filter { !added.contains($0) }
         record.overruledRivals = (earlier + added).suffix([Sitepb.Rival].storedMax)
-        hasMetRecovery = false
         isOpen = true
         return [.store(.record(record)), .store(.overrule(rivals))]
     }

@@ -84,7 +84,7 @@ extension SiteTracking {
     private mutating func liftFence(into output: inout SiteOutput) {
         guard memory.supersededAt != 0 else { return }
         endFence(into: &output)
-        output.warnings.append("this member is no longer fenced: the restored or forced member is gone, or this member's own cluster is in service")
+        output.warnings.append("this member is no longer fenced: the recovered member runs on its original data again, or this member's own cluster is in service")
     }
 
     private mutating func endFence(into output: inout SiteOutput) {
@@ -109,8 +109,6 @@ extension SiteTracking {
                     + "Its data is kept. To keep the recovered cluster, add this member to it again with etcdctl member add, "
                     + "and an empty --data-dir and --wal-dir. "
                     + "To undo the recovery, stop the recovered members, and run \(configuration.keepCommand). "
-                    + "If you only stop the recovered members for good, and restart the fenced ones, they resume after 15 seconds, "
-                    + "or when their machine has been up for 10 minutes if that is later. "
                     + "See docs/reference/histories.md, \"A member is fenced\""
             )
         }

@@ -8,7 +8,7 @@ extension Evidence {
         let others: [Meeting] = (answers + callers).filter(\.dial.showsOtherHistory)
         return others.map { meeting in
             var rival = Sitepb.Rival()
-            rival.fingerprint = meeting.peer.fingerprint
+            rival.fingerprint = own.mark(ofRival: meeting.peer)
             rival.address = meeting.encounter.address.map { String($0.prefix(200)) } ?? "member \(meeting.peer.id.hex)"
             rival.hasTakenOver = meeting.peer.hasTakenOver(from: own)
             rival.requiresLogin = meeting.peer.requiresLogin
@@ -20,7 +20,7 @@ extension Evidence {
     var withoutOverruledRivals: Evidence {
         guard !standing.overruledRivals.isEmpty else { return self }
         func isHeard(_ meeting: Meeting) -> Bool {
-            let isOverruled: Bool = meeting.dial.showsOtherHistory && standing.overruledRivals.contains(meeting.peer.fingerprint)
+            let isOverruled: Bool = meeting.dial.showsOtherHistory && own.marks(fitting: meeting.peer).contains(where: standing.overruledRivals.contains)
             return !isOverruled || meeting.peer.hasTakenOver(from: own)
         }
         return Evidence(
@@ -35,6 +35,23 @@ extension Evidence {
         kept.standing.supersededAt = nil
         kept.standing.history.isFenced = false
         return HistoryRule.decide(kept)
+    }
+}
+
+/// Clones, old disk images and empty starts of one cluster share a fingerprint, and so do the members that the kept side adds later. Such a rival is
+/// therefore known by one of its voters. Otherwise an image of the kept member would overrule the cluster that has grown from it.
+extension MemberHistory {
+    /// What this member stores to recognize the peer's history.
+    fileprivate func mark(ofRival peer: MemberHistory) -> UInt64 {
+        guard peer.fingerprint == fingerprint, let voter = peer.voters.subtracting(voters).min() else { return peer.fingerprint }
+        return fingerprint ^ voter.rawValue
+    }
+
+    /// The marks that this member may have stored for the peer's history, which may have removed the voter since.
+    package func marks(fitting peer: MemberHistory) -> [UInt64] {
+        guard peer.fingerprint == fingerprint else { return [peer.fingerprint] }
+        let formerVoters: Set<MemberID> = (peer.removed ?? []).filter { !lists($0) && !hasRemoved($0) }
+        return [fingerprint] + peer.voters.union(formerVoters).map { fingerprint ^ $0.rawValue }
     }
 }
 

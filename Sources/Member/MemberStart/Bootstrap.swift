@@ -276,6 +276,7 @@ package struct Bootstrap<Peers: RemotePeers> {
         let recovered = try readLog(walDirectory, directory, use: .trial)
         var found = FoundLog(recovered)
         let (engine, checked) = try checkedDatabase(for: found, hasAllChanges: recovered.log.hasAllChanges, directory, walDirectory)
+        try refuseLoneRestore(found, origin: checked, directory)
         var origin = checked
         try directory.snapshots.remove(recovered.unconfirmed)
         var wal = try WALWriter(recovered, unsafeNoSync: flags.unsafeNoFsync)

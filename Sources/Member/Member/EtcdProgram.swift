@@ -103,6 +103,7 @@ package enum EtcdProgram {
             }
             let status: Int32 = member.run()
             guard status == 0 else { return status }
+            try member.followRemoval()
             pod?.memberEnded()
             if member.startsAgain, pod?.progress.terminatedAt == nil { ProcessRestart.startAgainOrExit(logger) }
             return 0

@@ -47,6 +47,8 @@ package final class Member {
     var isStopping = false
     /// The member has stopped in order to start again, on other data.
     private(set) var startsAgain: Bool = false
+    private var readdition: Readdition?
+    private var wasRemoved: Bool = false
     private var drainedCount = 0
 
     let service = ServiceManager(environment: ProcessEnvironment.all, processID: getpid())
@@ -104,6 +106,7 @@ package final class Member {
             pod: pod
         ).run(now: Clock.now)
         pod?.livenessServer?.stop()
+        if pod == nil { readdition = Readdition(found, flags: flags, peers: HTTPRemotePeers(dialer: security.dialer)) }
         metrics.register(found.memberID, quotaBytes: configuration.quotaBytes, features: flags.featureGates)
         security.register(in: metrics.registry)
         if let settings = flags.tracing { try startTracing(settings) }
@@ -409,10 +412,21 @@ package final class Member {
     private func removed() {
         guard !isStopping else { return }
         logger.warn("server error", ["error": .string("the member has been permanently removed from the cluster")])
+        wasRemoved = true
+        stop()
+    }
+
+    /// To be called when `run` has returned 0. A member that has served is not added again by mistake, and its successor may be about to start here.
+    func followRemoval() throws(StartError) {
+        guard wasRemoved else { return }
+        if !isReady, let readdition, readdition.isAwaited {
+            try readdition.putDataAside(logger)
+            startsAgain = true
+            return
+        }
         logger.warn(
             "this data directory cannot run in its cluster again. Remove it only if that cluster is healthy: otherwise it may hold the last copy "
                 + "of the data, from which --force-new-cluster can create a new cluster", ["data-dir": .string(flags.dataDirectory)])
-        stop()
     }
 
     private func rejoin() {

@@ -23,8 +23,7 @@ extension Bootstrap {
 
     /// `etcdctl site rejoin` has saved this member's writes. It keeps its id, and begins without data like a new member.
     func rejoin(_ memory: Sitepb.Memory, _ directory: DataDirectory, _ walDirectory: String, now: Instant) throws -> Bootstrapped {
-        let time: String = String(LogFormat.time(memory.rejoinSeconds &* 1_000_000).prefix(19).map { $0 == ":" ? "-" : $0 })
-        let kept: [String] = try directory.putAside(as: "shut-out-" + time)
+        let kept: [String] = try directory.putAside(as: "shut-out-" + LogFormat.folderTime(seconds: memory.rejoinSeconds))
         logger.warn("this member rejoins its cluster without data. Its earlier data is kept until you remove it", ["kept": .strings(kept)])
         let log: FoundLog = FoundLog(
             memberID: MemberID(memory.memberID), clusterID: ClusterID(memory.clusterID), remotes: memory.members.map(ClusterMember.init))

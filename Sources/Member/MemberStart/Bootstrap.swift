@@ -34,7 +34,7 @@ package struct Bootstrap<Peers: RemotePeers> {
     let peers: Peers
     var replicaConfiguration: ReplicaConfiguration
     let logger: Logger
-    /// Without it, a forced start is questioned only after it has taken effect.
+    /// Without it, a forced start is questioned only after it has taken effect, and a founder does not wait for the others.
     var probe: StartProbe?
     var pod: PodLink?
     /// `--force-new-cluster` takes effect on a copy of a member's data directory.
@@ -157,7 +157,8 @@ package struct Bootstrap<Peers: RemotePeers> {
         if flags.initialClusterState == .existing { return try join(directory, walDirectory, now: now) }
         do throws(UsageError) { try flags.checkBootstrap() } catch { throw StartError(error.message) }
         let cluster = try InitialCluster(flags)
-        for reason in try refuseSecondBootstrap(of: cluster) {
+        let wait: FoundersWait? = probe.map { FoundersWait(cluster: cluster, probe: $0, timeout: max(.seconds(2), flags.peerDialTimeout)) }
+        for reason in try refuseSecondBootstrap(of: cluster, by: wait?.answers() ?? presentAnswers(of: cluster)) {
             logger.warn(
                 "an address of --initial-cluster belongs to another cluster; this member starts, and tries to reach it until it belongs to the "
                     + "new one", ["reason": .string(reason)])
@@ -178,18 +179,25 @@ package struct Bootstrap<Peers: RemotePeers> {
     func objectionToRecords(_ found: EtcdConfiguration) -> String? {
         guard found.initialClusterState == .new else { return nil }
         // What is refused is refused again, for good, when the search is over.
-        return (try? refuseSecondBootstrap(of: InitialCluster(found)))?.first
+        guard let cluster = try? InitialCluster(found) else { return nil }
+        return (try? refuseSecondBootstrap(of: cluster, by: presentAnswers(of: cluster)))?.first
     }
 
-    /// Asks all other founders before anything is written: a founder that lost its data has forgotten its votes and what it acknowledged.
-    /// Returns a text about each address that belongs to another cluster.
-    private func refuseSecondBootstrap(of cluster: InitialCluster) throws(StartError) -> [String] {
-        var others: [String] = []
-        for url in cluster.otherURLs {
-            guard case .success(let running) = RemoteCluster.ask(url, peers, .seconds(1)) else { continue }
+    /// Asks each of the other founders once.
+    private func presentAnswers(of cluster: InitialCluster) -> [FoundingCheck.Answer] {
+        cluster.otherURLs.compactMap { url in
+            guard case .success(let running) = RemoteCluster.ask(url, peers, .seconds(1)) else { return nil }
             // A founder of the same cluster that has only just started does not know any member yet.
-            guard !running.members.isEmpty || running.id != cluster.id else { continue }
-            let answer = FoundingCheck.Answer(url: url, clusterID: running.id, members: running.members)
+            guard !running.members.isEmpty || running.id != cluster.id else { return nil }
+            return FoundingCheck.Answer(url: url, clusterID: running.id, members: running.members)
+        }
+    }
+
+    /// Runs before anything is written: a founder that lost its data has forgotten its votes and what it acknowledged.
+    /// Returns a text about each address that belongs to another cluster.
+    private func refuseSecondBootstrap(of cluster: InitialCluster, by answers: [FoundingCheck.Answer]) throws(StartError) -> [String] {
+        var others: [String] = []
+        for answer in answers {
             switch FoundingCheck.judge(me: cluster.me, cluster: cluster.id, dataDirectory: flags.dataDirectory, answer) {
             case .sameFounding: break
             case .otherCluster(let text): others.append(text)

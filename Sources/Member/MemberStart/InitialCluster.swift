@@ -44,8 +44,8 @@ struct InitialCluster: Equatable {
         return FoundLog(founders: founders, me: me.id)
     }
 
+    var others: [ClusterMember] { members.filter { $0.id != me.id } }
+
     /// The others' addresses, in the order in which they are asked.
-    var otherURLs: [String] {
-        members.filter { $0.id != me.id }.flatMap(\.peerURLs).ordered()
-    }
+    var otherURLs: [String] { others.flatMap(\.peerURLs).ordered() }
 }

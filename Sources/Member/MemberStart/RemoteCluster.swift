@@ -55,7 +55,11 @@ struct RemoteCluster: Equatable {
     }
 
     static func ask(_ url: String, _ peers: some RemotePeers, _ timeout: Interval) -> Result<RemoteCluster, RemoteFailure> {
-        switch peers.get("/members", at: url, timeout: timeout) {
+        read(peers.get("/members", at: url, timeout: timeout))
+    }
+
+    static func read(_ outcome: Result<RemoteAnswer, RemoteFailure>) -> Result<RemoteCluster, RemoteFailure> {
+        switch outcome {
         case .failure(let failure): return .failure(failure)
         case .success(let answer):
             guard answer.status == 200 else { return .failure(RemoteFailure(description: "HTTP status \(answer.status)\(answer.proxyNote)")) }

@@ -40,9 +40,15 @@ package struct HTTPRemotePeers: RemotePeers {
         var request = HTTP1ClientRequest("GET", path)
         request.connectTimeout = timeout
         request.limitSilence(to: timeout, total: timeout.scaled(by: 5))
-        switch PooledHTTPClient.sendNow(request, to: [address], dialer: dialer) {
+        return RemoteAnswer.of(PooledHTTPClient.sendNow(request, to: [address], dialer: dialer), from: address)
+    }
+}
+
+extension RemoteAnswer {
+    static func of(_ outcome: Result<PooledHTTPClient.Response, HTTP1ClientFailure>, from address: TransportURL) -> Result<Self, RemoteFailure> {
+        switch outcome {
         case .failure(let failure):
-            let isClosed: Bool = failure.kind == .closed && url.hasPrefix("https")
+            let isClosed: Bool = failure.kind == .closed && address.scheme == .https
             let hint: String = isClosed ? "; it may have refused this member's TLS certificate, in which case its log says why" : ""
             let isOfTLS: Bool = isClosed || ["tls: ", "x509: "].contains { failure.reason.contains($0) }
             return .failure(RemoteFailure(description: "\(failure)\(hint)", isOfTLS: isOfTLS))

@@ -5,8 +5,7 @@ import EtcdBase
 ///
 /// A founder that has run before and comes back without its data has forgotten what it voted for and acknowledged. Two of
 /// them could outvote the third and begin the same cluster anew, without its data (etcd issue 12227). So every answer counts
-/// here, not the first alone. A missing answer proves nothing: at the very first start there is none. `Incarnations` detects
-/// later what is missed then.
+/// here, not the first alone. A missing answer proves nothing, so the member waits for it (`FoundersWait`).
 ///
 /// An answer for another cluster is no danger, since members refuse each other's messages when the cluster ids differ. It is
 /// normal while a cluster is rebuilt in place under a new token, member by member. Only founders that DNS records list wait for the end

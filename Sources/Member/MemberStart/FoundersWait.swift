@@ -52,7 +52,7 @@ struct FoundersWait {
         while true {
             let answers: [FoundingCheck.Answer] = questions.compactMap(\.answer)
             let silent: [Question] = questions.filter { question in !questions.contains { $0.member.id == question.member.id && $0.answer != nil } }
-            let isRunning: Bool = answers.contains { $0.clusterID == cluster.id && $0.members.contains(where: \.isStarted) }
+            let isRunning: Bool = answers.contains { $0.clusterID == cluster.id && $0.members.contains { !$0.clientURLs.isEmpty } }
             if silent.isEmpty || isRunning { return answers }
             // Those that have answered are asked again too, because they may have become a running cluster.
             for question in questions where question.askAt.map({ $0 <= Clock.now }) == true { ask(question, client) }

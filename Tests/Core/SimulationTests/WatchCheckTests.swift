@@ -120,8 +120,9 @@ struct WatchCheckTests {
 
     @Test("Progress ahead of an event that was not sent yet is detected (15220)")
     func progress() {
-        #expect(isGood(request(), [sent([put(a2), put(b3), put(a4)]), sent([], at: 5), sent(deletions)]))
-        #expect(!isGood(request(), [sent([put(a2), put(b3), put(a4)]), sent([], at: 6), sent(deletions)]))
+        #expect(isGood(request(), [sent([put(a2), put(b3), put(a4)], at: 4), sent([], at: 5), sent(deletions)]))
+        #expect(!isGood(request(), [sent([put(a2), put(b3), put(a4)], at: 4), sent([], at: 6), sent(deletions)]))
+        #expect(!isGood(request(), [sent([put(a2), put(b3), put(a4)], at: 6), sent(deletions)]))
         #expect(!isGood(request(), [sent([], at: 2), sent([put(a2), put(b3), put(a4)] + deletions)]))
     }
 

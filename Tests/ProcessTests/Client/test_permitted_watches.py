@@ -8,7 +8,7 @@ import subprocess
 
 import pytest
 
-from etcdtest import ctl, paths
+from etcdtest import ctl, metrics, paths
 from etcdtest.certificates import Authority, Security
 from etcdtest.proxy import Proxy
 from etcdtest.rpc import Client
@@ -72,8 +72,11 @@ class Deployment:
             self.expect(self.put(key))
 
     def watch_from_now(self, key: bytes):
-        self.start_watchers(b"watch %s\nprogress\n" % key)
-        self.expect("progress notify")
+        self.start_watchers(b"watch %s\n" % key)
+        names = ["etcd_debugging_mvcc_watcher_total"]
+        if self.server is not self.member:
+            names = ["etcd_swift_proxy_member_watches", "etcd_grpc_proxy_watchers_coalescing_total"]
+        until(lambda: sum(sum(metrics.values(metrics.scrape(self.server), name).values()) for name in names) == 2, "both watches")
 
     def start_watchers(self, commands: bytes):
         for name, program in {"upstream": paths.ETCDCTLS["3.5.16"], "ours": paths.ETCDCTL}.items():

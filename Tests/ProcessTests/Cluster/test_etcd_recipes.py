@@ -114,3 +114,19 @@ def test_a_member_that_lacks_its_log_and_etcds_database_file_does_not_start_empt
     (member.data / "member/snap/lmdb").unlink()
     member.start()
     assert until(lambda: member.call("Range", key=b"k"), member.log).count == 0
+
+
+def test_a_member_that_a_start_script_removes_and_adds_again_comes_back_and_keeps_its_old_data(three):
+    first, readded = three.members[0], three.members[2]
+    first.put(b"k", b"v")
+    three.same_hash()
+    identity = readded.id
+    readded.stop()
+    until(lambda: first.call("MemberRemove", ID=identity), first.log)
+    added = patiently(lambda: first.call("MemberAdd", peerURLs=[readded.peer_url])).member.ID
+    readded.state = "existing"
+    readded.start()
+    assert until(lambda: readded.get(b"k"), readded.log) == b"v"
+    assert readded.call("Status").header.member_id == added
+    (kept,) = readded.data.glob("removed-*")
+    assert "k" in utl.utl("inspect", "keys", kept).stdout.split()

@@ -1,5 +1,6 @@
 """Two histories of one cluster meet: a newcomer is fenced and keeps its data, and a cluster in service keeps serving."""
 
+import re
 import shutil
 import subprocess
 
@@ -203,15 +204,23 @@ def test_a_copy_that_is_forced_at_its_own_address_works_beside_the_original(grow
         cluster.check_serving()
 
 
-def test_members_that_were_restored_without_their_flags_warn_and_the_tools_count_the_clusters(three, tmp_path):
+def test_members_that_were_restored_without_their_flags_start_only_alone_and_the_tools_count_the_clusters(three, tmp_path):
     snapshot = utl.save(three.any(), tmp_path / "snapshot")
     for member in three.members:
         member.kill()
         member.forget()
         utl.utl("snapshot", "restore", snapshot, "--data-dir", member.data)
     for member in three.members:
+        member.spawn()
+        assert member.wait_exit() == 1
+        assert "was restored without --initial-cluster" in member.log() and f"--initial-cluster {member.initial_cluster}" in member.log()
+        listed, member.initial_cluster = member.initial_cluster, re.search(r"start it with --initial-cluster=([^\"\s]+)", member.log())[1]
         member.start()
-        assert "the stored membership has only this member" in member.log() and f"--initial-cluster {member.initial_cluster}" in member.log()
+        until(lambda member=member: member.put(b"alone"), member.log)
+        member.stop()
+        member.initial_cluster = listed
+        member.start()
+        until(lambda member=member: "the stored membership has only this member" in member.log(), member.log)
     endpoints = ",".join(member.address for member in three.members)
     done = subprocess.run(
         [paths.ETCDCTL, "--endpoints", endpoints, "doctor", "--observe=500ms"], capture_output=True, text=True, timeout=PATIENCE,

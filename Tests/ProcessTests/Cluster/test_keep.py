@@ -183,3 +183,25 @@ def test_the_log_does_not_offer_the_command_to_a_member_that_would_refuse_it(thr
     # A message from before the peers' first answers may still offer the command.
     until(lambda: 'To keep the earlier data, stop this member, and replace it"' in first.log(), first.log)
     until(lambda: "own peers reject it" in keep([first], "--dry-run", code=1), first.log)
+
+
+def test_an_image_that_was_taken_after_keep_is_fenced_by_the_cluster_that_has_grown_since(clusters, tmp_path):
+    cluster = clusters("ours", flags=LENIENT)
+    first = cluster.members[0]
+    image = take_image(first, tmp_path / "image")
+    discarded = grow(cluster)
+    first.kill()
+    boot(first, image)
+    wait_fenced(first)
+    kill(discarded)
+    keep([first], "--yes")
+    until(lambda: first.put(b"k", b"kept"), first.log)
+    cluster.members[1:] = []
+    later_image = take_image(first, tmp_path / "later-image")
+    grown = grow(cluster)
+    first.kill()
+    until(lambda: grown[0].put(b"k", b"new"), cluster.tails)
+    boot(first, later_image)
+    wait_fenced(first)
+    for member in discarded:
+        member.close()

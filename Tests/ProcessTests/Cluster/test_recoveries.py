@@ -223,7 +223,7 @@ def test_fenced_members_serve_again_by_the_advice_when_the_recovery_is_given_up(
     for member in old:
         wait_fenced(member)
     throughout(20, lambda: old[0].answer("Range", key=b"k", timeout=1).code != "OK", "a fence that outlasts the recovered member", pause=1)
-    ctl.run(paths.ETCDCTL, old[0].address, "cluster", "keep", "--yes")
+    utl.run(paths.ETCDCTL, "--endpoints", old[0].address, "cluster", "keep", "--yes", env=ctl.environment())
     assert until(lambda: old[0].get(b"k"), cluster.tails) == b"original"
     until(lambda: old[0].put(b"k", b"later"), cluster.tails)
     assert [until(lambda member=member: member.get(b"k"), cluster.tails) for member in old] == [b"later"] * 2

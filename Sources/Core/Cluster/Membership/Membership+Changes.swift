@@ -106,6 +106,7 @@ extension Membership {
     /// Whether the connected voters are a majority of a cluster without `id`. Unlike in etcd, that also applies to a member that `me` cannot reach,
     /// because the others may still depend on it.
     package func keepsQuorum(without id: MemberID, me: MemberID, connected: Set<MemberID>) -> Bool {
+        guard members[id] != nil else { return true }
         let rest: [ClusterMember] = voters.filter { $0.id != id }
         return connectedCount(rest, me, connected) >= rest.count / 2 + 1
     }

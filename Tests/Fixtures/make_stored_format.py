@@ -1,9 +1,9 @@
-"""Makes the fixture of a stored format, for Tests/ProcessTests/Member/test_stored_formats.py:
+"""Makes the fixtures of a build, for test_stored_formats.py and test_stored_states.py:
 
-    .build/venv/bin/python Tests/Fixtures/make_stored_format.py .build/dist Tests/Fixtures/format-3
+    .build/venv/bin/python Tests/Fixtures/make_stored_format.py .build/dist Tests/Fixtures/written-by-COMMIT [SCENARIO...]
 
-The first folder has the `etcd` that writes the format, and `etcd-backup` if that release has it. Each archive holds what these programs
-stored, and `content.json`: what that `etcd` answered about it. A fixture is made once, when its format is new, and is never changed.
+The first folder has the programs. Each archive holds what they stored, and `content.json`: what they answered about it. The scenario `data` writes
+every kind of data into one member, and the others are in stored_scenarios.py. The default is all of them. A fixture is never changed.
 """
 
 import argparse
@@ -21,9 +21,9 @@ from etcdtest.pair import answer, http  # noqa: E402
 from etcdtest.rpc import maintenance  # noqa: E402
 from etcdtest.server import Server  # noqa: E402
 from etcdtest.stored import PASSWORDS, READERS, Administrator, content  # noqa: E402
+from etcdtest.stored_scenarios import CENTURY_SECONDS, SCENARIOS, copy, store  # noqa: E402
 from etcdtest.waiting import PATIENCE, until  # noqa: E402
 
-CENTURY_SECONDS = 100 * 365 * 24 * 3600
 ONLY_IN_THE_LOG = b"this value is only in the log"
 FLAGS = {"users": "--bcrypt-cost=4", "v2": "--enable-v2"}
 CUT_LOG = ["--snapshot-count", "50", "--max-wals", "1"]
@@ -127,11 +127,6 @@ def save_snapshot(root: Administrator, path: pathlib.Path) -> None:
     path.write_bytes(b"".join(part.blob for part in call(b"", metadata=root.metadata, timeout=PATIENCE)))
 
 
-def copy(source: pathlib.Path, folder: pathlib.Path) -> None:
-    """The reserved space of the log becomes a hole, which costs nothing in the archive or when it is unpacked."""
-    subprocess.run(["cp", "--archive", "--sparse=always", source, folder], check=True)
-
-
 def make(programs: pathlib.Path, server: Server, parts: pathlib.Path) -> None:
     def part(name: str) -> pathlib.Path:
         (parts / name).mkdir(exist_ok=True)
@@ -183,12 +178,20 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("programs", type=pathlib.Path)
     parser.add_argument("fixture", type=pathlib.Path)
+    parser.add_argument("scenarios", nargs="*", metavar="scenario")
     arguments = parser.parse_args()
+    known = ["data", *SCENARIOS]
+    if unknown := [name for name in arguments.scenarios if name not in known]:
+        parser.error(f"there is no scenario {unknown[0]}; there are: {', '.join(known)}")
     if arguments.fixture.exists():
         parser.error(f"{arguments.fixture} exists; a fixture is never changed, so name a new folder")
     programs = arguments.programs.absolute()
     with tempfile.TemporaryDirectory() as parts, Server(programs / "etcd") as server:
-        make(programs, server, pathlib.Path(parts))
+        for name in arguments.scenarios or known:
+            if name == "data":
+                make(programs, server, pathlib.Path(parts))
+            else:
+                store(name, programs, pathlib.Path(parts))
         arguments.fixture.mkdir()
         for part in pathlib.Path(parts).iterdir():
             archive = arguments.fixture / f"{part.name}.tar.xz"

@@ -1,11 +1,10 @@
 """What an earlier release stored opens whole: data directories, snapshots and backups.
 
-The fixtures are those of Tests/Fixtures/make_stored_format.py. A new format adds its folder there, and its number here.
+The fixtures are those of the scenario `data` in Tests/Fixtures/make_stored_format.py. test_stored_states.py opens those of the other scenarios.
 """
 
 import contextlib
 import json
-import re
 import subprocess
 
 import pytest
@@ -18,16 +17,19 @@ from etcdtest.stored import Administrator, content
 from etcdtest.utl import restore, run
 from etcdtest.waiting import until
 
-FORMATS = [1, 2, 3]
+FIXTURES = paths.ROOT / "Tests/Fixtures"
+# Of the database.
+CURRENT_FORMAT = 3
+WRITERS = sorted(path.parent.name for path in FIXTURES.glob("*/stopped.tar.xz"))
 # The release that wrote format 1 had no etcd-backup.
-FORMATS_OF_BACKUPS = FORMATS[1:]
+WRITERS_OF_BACKUPS = [name for name in WRITERS if name != "format-1"]
 # A restored cluster would end the stored alarm, which has no cause, before it is read.
 KEEP_ALARM = "--auto-disarm-nospace=false"
 
 
-def unpack(number: int, part: str, server) -> dict:
+def unpack(writer: str, part: str, server) -> dict:
     """Unpacks into the server's directory. Returns what the release that wrote it answered about the content."""
-    archive = paths.ROOT / "Tests/Fixtures" / f"format-{number}" / f"{part}.tar.xz"
+    archive = FIXTURES / writer / f"{part}.tar.xz"
     subprocess.run(["tar", "--extract", "--no-same-owner", "-f", archive, "-C", server.directory], check=True)
     return json.loads((server.directory / "content.json").read_text())
 
@@ -64,21 +66,21 @@ def check_permissions(server) -> None:
 
 
 @pytest.mark.parametrize("part", ["stopped", "killed"])
-@pytest.mark.parametrize("number", FORMATS)
-def test_a_data_directory_opens_whole(stopped, number, part):
-    check_whole(stopped, unpack(number, part, stopped))
+@pytest.mark.parametrize("writer", WRITERS)
+def test_a_data_directory_opens_whole(stopped, writer, part):
+    check_whole(stopped, unpack(writer, part, stopped))
 
 
-@pytest.mark.parametrize("number", FORMATS)
-def test_a_snapshot_is_restored_whole(stopped, number):
-    expected = unpack(number, "snapshot", stopped)
+@pytest.mark.parametrize("writer", WRITERS)
+def test_a_snapshot_is_restored_whole(stopped, writer):
+    expected = unpack(writer, "snapshot", stopped)
     restore(paths.OUR_UTL, stopped.directory / "snapshot.db", stopped)
     check_whole(stopped, expected, KEEP_ALARM)
 
 
-@pytest.mark.parametrize("number", FORMATS_OF_BACKUPS)
-def test_a_backup_is_listed_and_restored_whole(stopped, number):
-    expected = unpack(number, "backup", stopped)
+@pytest.mark.parametrize("writer", WRITERS_OF_BACKUPS)
+def test_a_backup_is_listed_and_restored_whole(stopped, writer):
+    expected = unpack(writer, "backup", stopped)
     backups, fetched = stopped.directory / "backups", stopped.directory / "fetched.db"
     [listed] = json.loads(run(paths.BACKUP, "list", "--to", backups, "-w", "json").stdout)
     assert listed["revision"] == expected["keys"]["revision"]
@@ -87,9 +89,9 @@ def test_a_backup_is_listed_and_restored_whole(stopped, number):
     check_whole(stopped, expected, KEEP_ALARM)
 
 
-@pytest.mark.parametrize("number", FORMATS)
-def test_long_values_of_this_release_and_of_an_earlier_one_share_a_database(stopped, number):
-    expected = unpack(number, "stopped", stopped)
+@pytest.mark.parametrize("writer", WRITERS)
+def test_long_values_of_this_release_and_of_an_earlier_one_share_a_database(stopped, writer):
+    expected = unpack(writer, "stopped", stopped)
     stopped.flags = ["--enable-v2", "--heartbeat-interval=10", "--election-timeout=100"]
     earlier, later = b"".join(b"%d " % number for number in range(8000)), b"later" * 9000
     with contextlib.closing(Administrator(stopped.start())) as root:
@@ -101,7 +103,7 @@ def test_long_values_of_this_release_and_of_an_earlier_one_share_a_database(stop
         root.call("Compact", revision=revision, physical=True)
     for _ in ("as it is", "defragmented"):
         assert stopped.stop() == 0
-        assert b"etcd store format%d" % FORMATS[-1] in (stopped.data / "member/snap/lmdb").read_bytes()
+        assert b"etcd store format%d" % CURRENT_FORMAT in (stopped.data / "member/snap/lmdb").read_bytes()
         with contextlib.closing(Administrator(stopped.start())) as root:
             if "users" in expected:
                 root.sign_in()
@@ -109,16 +111,10 @@ def test_long_values_of_this_release_and_of_an_earlier_one_share_a_database(stop
             root.call("Defragment")
 
 
-def test_the_format_that_is_written_today_has_a_fixture(member):
-    assert member.stop() == 0
-    database = (member.data / "member/snap/lmdb").read_bytes()
-    assert {int(number) for number in re.findall(rb"etcd store format(\d+)", database)} == {FORMATS[-1]}
-
-
 def test_a_takeover_opens_whole_at_both_sites(clusters):
     sites = Sites(clusters("ours", start=False), standbys=1)
     [old], [new] = sites.east, sites.west
-    archive = paths.ROOT / "Tests/Fixtures/sites-1.tar.xz"
+    archive = FIXTURES / "sites-1.tar.xz"
     subprocess.run(["tar", "--extract", "--no-same-owner", "-f", archive, "-C", sites.cluster.directory], check=True)
     sites.cluster.members.append(new)
     for member in (old, new):
@@ -136,7 +132,7 @@ def test_a_takeover_opens_whole_at_both_sites(clusters):
 def histories(clusters, request):
     """A forced and a fenced member, of Tests/Fixtures/make_histories_fixture.py."""
     cluster = clusters("ours", "ours", start=False, flags=["--keep-bbolt"])
-    archive = paths.ROOT / f"Tests/Fixtures/histories-{request.param}.tar.xz"
+    archive = FIXTURES / f"histories-{request.param}.tar.xz"
     subprocess.run(["tar", "--extract", "--no-same-owner", "-f", archive, "-C", cluster.directory], check=True)
     for member in cluster.members:
         member.initial_cluster = f"{member.name}={member.peer_url}"

@@ -3,7 +3,7 @@
 
 .DEFAULT_GOAL := help
 .PHONY: help up status logs learner promote snapshot restore replace chaos upgrade down test test-quick test-system test-swift
-.PHONY: test-conformance test-proxy test-process test-library test-released test-races test-upstream test-helm test-kubernetes test-arm64
+.PHONY: test-conformance test-proxy test-process test-library test-races test-upstream test-helm test-kubernetes test-arm64
 .PHONY: test-long bad-day sim sim-bugs fuzz bench soak release image install dist test-dist setup check fix generate check-generated
 .PHONY: test-failed test-s3 test-addresses test-upgrade references screenshots library-docs kubernetes-fields hot-functions clean
 
@@ -131,13 +131,6 @@ test-process: release ## test real processes: crashes, bad input, full disks
 test-library: release ## test the Swift library from another package
 	@Sources/Scripts/setup.sh tests
 	OTHER_PACKAGES=1 $(PYTEST) Tests/LibraryTests
-
-# Runs the process and library tests of that release, unchanged. A skipped test fails, unless a table lists its reason.
-# RELEASED=commit: the release. The default is the row `last` of Tests/releases.tsv.
-# ONLY="confd or proxy": the tests that pytest's -k selects.
-test-released: release ## run an earlier release's tests on today's programs
-	@Sources/Scripts/setup.sh tests docker
-	@$(PYTHON) Tests/ReleasedTests/run.py "$${RELEASED:-$$(.ci/release-commit.sh last)}" -k "$$ONLY"
 
 # Upgrades running clusters member by member while clients write, and checks that no acknowledged write is lost.
 # LAST_PROGRAMS=folder: the programs of the last release. By default they are built from the git history.

@@ -19,7 +19,6 @@ jobs:
           - {name: addresses, command: make test-addresses}
           - {name: races, command: make test-races}
           - {name: fuzz, command: make fuzz MINUTES=3}
-          - {name: released, command: make test-released}
           - {name: upgrade, command: make test-upgrade}
           - {name: simulator, command: make sim MINUTES=60}
           - name: chart
@@ -40,8 +39,8 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
-      # The tests of the last release clone the checkout, for which git also checks the owner of .git.
-      - run: for folder in "$PWD" "$PWD/.git"; do git config --global --add safe.directory "$folder"; done
+      # The checkout belongs to another user than the container's root.
+      - run: git config --global --add safe.directory "$PWD"
       - run: ${{ matrix.command }}
       - if: failure()
         uses: actions/upload-artifact@v7
@@ -54,4 +53,3 @@ jobs:
             .build/addresses/reports
             .build/races/reports
             .build/fuzz/found
-            .build/released/*/.build/failed

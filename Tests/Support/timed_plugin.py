@@ -1,7 +1,7 @@
 """The pytest plugin of a run of timed tests. It gives their processes and containers priority over other work on the machine, such as a build.
 
 A lower priority for the other work is not enough: `nice` has no effect between control groups, and each container has its own group.
-Without root, the tests run with their usual priority. Earlier releases' tests also use this file, so it imports no test support.
+Without root, the tests run with their usual priority.
 """
 
 import contextlib

@@ -284,9 +284,19 @@ def metric_blocks(rows: list[Row]) -> list[str]:
     return [bullets(described), *(paragraph(f"{kind.capitalize()}s of upstream etcd: {', '.join(group)}.") for kind, group in sorted(kinds.items()))]
 
 
+def listed_metrics() -> dict[str, set[str]]:
+    """The names in each section of the present page."""
+    listed = {}
+    for section in METRICS.read_text().split("\n## ")[1:]:
+        title, text = section.split("\n", 1)
+        upstream = "".join(re.findall(r"(?ms)^\w+ of upstream etcd:.*?(?:\n\n|\Z)", text))
+        listed[title] = {*re.findall(r"(?m)^- `(\w+)`", text), *re.findall(r"`(\w+)`", re.sub(r"\([^)]*\)", "", upstream))}
+    return {program: own | listed["All programs"] for program, own in listed.items()}
+
+
 def metrics_page() -> str:
     with names.Services() as services:
-        programs = {program: metric_rows(text) for program, text in names.metric_pages(services).items()}
+        programs = {program: metric_rows(text) for program, text in names.metric_pages(services, listed_metrics()).items()}
     shared = [row for row in programs["etcd"] if all(row in rows for rows in programs.values())]
     sections = {"All programs": shared} | {program: [row for row in rows if row not in shared] for program, rows in programs.items()}
     blocks = [

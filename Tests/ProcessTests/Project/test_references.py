@@ -16,8 +16,7 @@ def test_a_reference_is_up_to_date(name):
         pytest.fail(f"{changes}\ndocs/reference/{path.name} is stale: run `make references`", pytrace=False)
 
 
-def test_no_recorded_flag_or_metric_is_missing_from_the_references():
-    text = references.FLAGS.read_text() + references.METRICS.read_text()
-    # The subcommands of etcd are described in words.
-    wanted = [one for one in names.recorded("flag", "metric") if not one.owner.startswith("etcd ") and one.name not in ("-h", "--help")]
-    assert not sorted(str(one) for one in wanted if f"`{one.name}`" not in text), "run `make references`"
+def test_no_flag_of_a_help_text_is_missing_from_the_reference():
+    text, flags = references.FLAGS.read_text(), names.flags() - {"-h", "--help"}
+    assert {"--data-dir", "--prefix"} <= flags
+    assert not sorted(flag for flag in flags if f"`{flag}`" not in text), "run `make references`"

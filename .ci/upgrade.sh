@@ -5,7 +5,7 @@ set -eu
 cd "$(dirname "$0")/.."
 fail() { echo "upgrade: $*" >&2; exit 1; }
 
-[ -n "${LAST_PROGRAMS:-}" ] || .ci/earlier.sh last
+[ -n "${LAST_PROGRAMS:-}" ] || .ci/earlier.sh
 export ETCD_EARLIER="${LAST_PROGRAMS:-.build/last}/etcd"
 [ -x "$ETCD_EARLIER" ] || fail "there is no program $ETCD_EARLIER: set LAST_PROGRAMS to a folder with the last release, or leave it out"
 results=.build/log/upgrade.xml

@@ -24,7 +24,7 @@ jobs:
           - name: chart
             command: |
               Sources/Scripts/setup.sh packages
-              .ci/earlier.sh last
+              .ci/earlier.sh
               PATH=$PATH:/usr/share/miniconda/condabin make test-helm LAST_PROGRAMS=.build/last
     runs-on: ubuntu-24.04
     timeout-minutes: 240

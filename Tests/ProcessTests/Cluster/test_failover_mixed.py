@@ -15,7 +15,7 @@ TIMING = {"heartbeat": 50, "election": 500}
 # Longer than an election, so that a call still waits when a member could propose it again.
 CLIENT_TIMEOUT_SECONDS = 1.5
 
-EARLIER_RELEASE = pytest.param("earlier", marks=pytest.mark.skipif(not paths.EARLIER.exists(), reason=".ci/earlier.sh builds the earlier release"))
+EARLIER_RELEASE = pytest.param("earlier", marks=pytest.mark.skipif(not paths.EARLIER.exists(), reason=".ci/earlier.sh builds the last release"))
 OTHER_RELEASES = pytest.mark.parametrize("other", ["3.5.16", EARLIER_RELEASE])
 
 
@@ -29,7 +29,7 @@ def kill_as_leader(cluster, counters: Counters, victim) -> None:
 @pytest.mark.parametrize("other", [EARLIER_RELEASE])
 def test_a_rolling_upgrade_with_clean_stops_neither_loses_nor_doubles_a_write(clusters, other):
     """Clients also write to the member that stops. Each member leads before and after its upgrade."""
-    assert not filecmp.cmp(paths.EARLIER, paths.OURS, shallow=False), "the earlier release is the program under test"
+    assert not filecmp.cmp(paths.EARLIER, paths.OURS, shallow=False), "the last release is the program under test"
     cluster = clusters(other, other, other, **TIMING)
     with Counters(cluster, cluster.members, timeout=CLIENT_TIMEOUT_SECONDS) as counters:
         for member in cluster.members:

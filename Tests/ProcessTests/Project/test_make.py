@@ -62,7 +62,7 @@ def test_the_build_of_one_test_target_has_only_what_it_imports(tmp_path):
 
 
 def test_scripts_and_tests_read_the_same_releases():
-    assert {"oldest", "last"} <= releases.COMMITS.keys()
+    assert "last" in releases.COMMITS
     for name, commit in releases.COMMITS.items():
         assert run(".ci/release-commit.sh", name).stdout == f"{commit}\n"
     unknown = run(".ci/release-commit.sh", "nonsense")

@@ -33,8 +33,8 @@ OUR_UTL = _program("ETCDUTL_UNDER_TEST", PROGRAMS / "etcdutl", BUILD / "debug/et
 # Our etcd, and the two releases with which it is compared. The gRPC tests use REFERENCE, the etcdctl tests both.
 OURS = _program("ETCD_UNDER_TEST", PROGRAMS / "etcd", BUILD / "release/etcd")
 REFERENCE = _itself(_program("ETCD_REFERENCE", BUILD / "reference/bin/etcd", VENV / "etcd"))
-# An earlier release of ours, which .ci/earlier.sh builds. Tests that need it are skipped without it.
-EARLIER = _program("ETCD_EARLIER", BUILD / "earlier/etcd")
+# Our last release, which .ci/earlier.sh builds. Tests that need it are skipped without it.
+EARLIER = _program("ETCD_EARLIER", BUILD / "last/etcd")
 ETCD_351 = _itself(VENV / "etcd")
 ETCDCTLS = {"3.5.1": _itself(VENV / "etcdctl"), "3.5.16": BUILD / "reference/bin/etcdctl"}
 ETCDCTL = _program("ETCDCTL_UNDER_TEST", PROGRAMS / "etcdctl", BUILD / "release/etcdctl")

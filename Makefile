@@ -2,7 +2,7 @@
 # reference etcd under .build) and says so. Without apt it names what is missing.
 
 .DEFAULT_GOAL := help
-.PHONY: help up status logs learner promote snapshot restore replace chaos upgrade down test test-quick test-system test-swift
+.PHONY: help up status logs learner promote snapshot restore replace chaos upgrade down test test-system test-swift
 .PHONY: test-conformance test-proxy test-process test-library test-races test-upstream test-helm test-kubernetes test-arm64
 .PHONY: test-long bad-day sim sim-bugs fuzz bench soak release image install dist test-dist setup check fix generate check-generated
 .PHONY: test-failed test-s3 test-addresses test-upgrade references screenshots library-docs kubernetes-fields hot-functions clean
@@ -91,8 +91,6 @@ else
 	@Sources/Scripts/setup.sh python-3.10 packages
 	@target=$$(python3 .ci/unit_test_target.py "$$MODULE") && python3 .ci/run-tests.py unit "$$target"
 endif
-
-test-quick: test
 
 # Tests crashes, full disks, partitions, containers, packages, the console, the library and injected faults.
 # Installs Docker, systemd and Chromium. A skipped test fails, unless Tests/allowed-skips.tsv lists its reason.

@@ -22,7 +22,7 @@ def run(*command, **variables):
 def test_the_help_has_one_short_line_for_each_target_in_four_groups():
     lines = run("make", "help").stdout.splitlines()
     targets = re.findall(r"(?m)^([a-z0-9-]+):", (paths.ROOT / "Makefile").read_text())
-    assert [line.split()[0] for line in lines if line.startswith("  ")] == [name for name in targets if name not in ("help", "test-quick")]
+    assert [line.split()[0] for line in lines if line.startswith("  ")] == [name for name in targets if name != "help"]
     assert [line for line in lines if line.isalpha()] == ["Run", "Test", "Release", "Maintain"]
     assert max(map(len, lines)) <= 90
 

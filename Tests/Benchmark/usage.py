@@ -1,9 +1,8 @@
-"""How long `etcdctl du` and `find` take, what another client notices of them, and what the counting for `top` costs.
+"""How long `etcdctl du` and `find` take, and what another client notices of them.
 
-    .build/venv/bin/python Tests/Benchmark/usage.py [--keys N] [--seconds S] [--earlier PATH]
+    .build/venv/bin/python Tests/Benchmark/usage.py [--keys N] [--seconds S]
 
-Each figure is the median of three rounds. The times include the start of etcdctl. `--earlier` is an `etcd` that does not count: the two take turns
-under full load, and their processor time for a request is compared.
+Each figure is the median of three rounds. The times include the start of etcdctl.
 """
 
 import argparse
@@ -86,23 +85,10 @@ def neighbour(member: Server, call: str, seconds: float) -> None:
         print(f"p99 of a {call}: {alone:,.0f} µs alone, {beside:,.0f} µs beside {name}: {beside / alone:.2f} times")
 
 
-def counting(earlier: pathlib.Path, seconds: float) -> None:
-    def cost(program: pathlib.Path, call: str) -> float:
-        with Measured(program) as member:
-            return float(load.measure(member.start(), load.Load(call), seconds)["cpu"])
-
-    for call in ("serializable range", "put"):
-        rounds = [[cost(program, call) for program in (earlier, paths.OURS)] for _ in range(ROUNDS)]
-        before, now = map(statistics.median, zip(*rounds, strict=True))
-        spread = max(one[0] for one in rounds) / min(one[0] for one in rounds) - 1
-        print(f"{call}, full load: {before:.3f} µs earlier, {now:.3f} µs now: {now / before - 1:+.1%} (the earlier rounds differ by {spread:.1%})")
-
-
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--keys", type=int, default=1_000_000)
     parser.add_argument("--seconds", type=float, default=2, help="of each round under load")
-    parser.add_argument("--earlier", type=pathlib.Path, help="an etcd without the counting")
     given = parser.parse_args()
     with Measured(paths.OURS) as member, contextlib.closing(member.start().connect()) as client:
         load.load_keys(client, given.keys, VALUE_BYTES)
@@ -111,8 +97,6 @@ def main() -> None:
             print(f"{name}: {statistics.median(ctl(member, words) for _ in range(ROUNDS)) * 1000:,.0f} ms")
         for call in ("range", "put"):
             neighbour(member, call, given.seconds)
-    if given.earlier:
-        counting(given.earlier.resolve(), given.seconds)
 
 
 if __name__ == "__main__":

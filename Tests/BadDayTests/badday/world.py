@@ -128,7 +128,7 @@ class World:
         endpoints = [machine.endpoint for machine in known]
         serving, asking = [], {}
         if security := self.client_security:
-            # For the gateway's questions to the members. An earlier build ignores the variables, and would refuse the flags.
+            # For the gateway's questions to the members.
             files = {"CACERT": security.authority.certificate, "CERT": security.client.certificate, "KEY": security.client.key}
             asking = {f"ETCD_PROXY_{name}": str(file) for name, file in files.items()}
             serving = [f"--cert-file={security.identity.certificate}", f"--key-file={security.identity.key}", *self.tls_flags]

@@ -18,6 +18,7 @@
 #   setup.sh upstream-suites  .build/upstream/sid: Go, the official etcd, and the sources of etcd and of Kubernetes' API server, from Debian sid
 #   setup.sh kubernetes-node  Debian packages with which a kubelet runs pods
 #   setup.sh docker       Docker Engine, and the compose plugin in the user's ~/.docker where the machine has none
+# APT_WAIT_SECONDS: how long each call of apt waits for another program that uses apt. The default is 600.
 set -eu
 root=$(cd "$(dirname "$0")/../.." && pwd)
 build=$root/.build
@@ -48,10 +49,29 @@ as_root() {
     if [ "$(id -u)" = 0 ]; then "$@"; else sudo "$@"; fi
 }
 
+# The machine's own apt-get. It waits while another program holds one of apt's locks, as is usual after a boot.
+# apt's DPkg::Lock::Timeout is not enough: it covers dpkg's two locks, but not those of the package lists and of the downloads.
+system_apt() {
+    limit=${APT_WAIT_SECONDS:-600}
+    case $limit in *[!0-9]* | 0?*) fail "APT_WAIT_SECONDS is \"$limit\": write a number of seconds" ;; esac
+    deadline=
+    until errors=$(as_root env LC_ALL=C DEBIAN_FRONTEND=noninteractive apt-get -qq "$@" 2>&1 >/dev/null); do
+        holder=$(echo "$errors" | sed -n 's/^E: Could not get lock //p')
+        [ -n "$holder" ] || { echo "$errors" >&2; return 1; }
+        if [ -z "$deadline" ]; then
+            say "waiting up to $limit s for apt's lock $holder" >&2
+            deadline=$(($(date +%s) + limit))
+        fi
+        [ "$(date +%s)" -lt "$deadline" ] || { say "gave up waiting for apt's lock $holder" >&2; return 1; }
+        sleep 1
+    done
+    [ -z "$errors" ] || echo "$errors" >&2
+}
+
 install() {
     # A third-party source that can't be reached must not stop us: what we need comes from Debian alone.
-    as_root apt-get -qq update || say "apt-get update reported errors; going on with what it has"
-    as_root env DEBIAN_FRONTEND=noninteractive apt-get -qq install -y --no-install-recommends "$@" >/dev/null
+    system_apt update || say "apt-get update reported errors; going on with what it has"
+    system_apt install -y --no-install-recommends "$@"
 }
 
 has_header() { echo "#include <$1>" | clang -E -x c++ - >/dev/null 2>&1; }
@@ -153,7 +173,7 @@ mirror() {
 need_mirror() {
     uri=$(mirror)
     if [ -z "$uri" ]; then
-        as_root apt-get -qq update || true
+        system_apt update || true
         uri=$(mirror)
     fi
     [ -n "$uri" ] || { say "apt knows no Debian mirror, so this can't be downloaded: $1"; exit 1; }
@@ -164,7 +184,7 @@ download() (
     cd "$1"
     shift
     apt-get -qq -o APT::Sandbox::User=root download "$@" || {
-        as_root apt-get -qq update || true
+        system_apt update || true
         apt-get -qq -o APT::Sandbox::User=root download "$@"
     }
 )
@@ -271,7 +291,7 @@ reference() {
     reference=$build/reference
     # A link leads to PyPI's. Debian's replaces it as soon as there is a mirror.
     [ -x "$reference/bin/etcd" ] && [ ! -L "$reference/bin/etcd" ] && return
-    if grep -qsx ID=debian /etc/os-release && [ -z "$(mirror 2>/dev/null)" ] && [ "$(id -u)" = 0 ]; then apt-get -qq update || true; fi
+    if grep -qsx ID=debian /etc/os-release && [ -z "$(mirror 2>/dev/null)" ] && [ "$(id -u)" = 0 ]; then system_apt update || true; fi
     # In a process of its own, which ends at the first failure.
     [ -z "$(mirror 2>/dev/null)" ] || sh "$0" debian_reference || true
     if [ ! -x "$reference/bin/etcd" ]; then

@@ -1,5 +1,6 @@
 # What you can do with this project. Every target installs what it lacks (Debian packages through apt, a Python venv and the
 # reference etcd under .build) and says so. Without apt it names what is missing.
+# docs/reference/performance.md, "Building", says how long builds and tests take.
 
 .DEFAULT_GOAL := help
 .PHONY: help up status logs learner promote snapshot restore replace chaos upgrade down test test-system test-swift
@@ -83,7 +84,6 @@ TESTED_MODULE := $(if $(filter command line,$(origin MODULE)),$(MODULE))
 # SEED=n: selects other random cases.
 test: ## run the checks and the tests of the debug build
 ifeq ($(TESTED_MODULE),)
-	@echo "make test takes about 17 minutes on two cores, and 7 once it has built."
 	@rm -f .build/log/test.json .build/log/test.summary
 	@Sources/Scripts/setup.sh python-3.11 packages tools
 	@python3 .ci/run-tests.py
@@ -95,7 +95,6 @@ endif
 # Tests crashes, full disks, partitions, containers, packages, the console, the library and injected faults.
 # Installs Docker, systemd and Chromium. A skipped test fails, unless Tests/allowed-skips.tsv lists its reason.
 test-system: ## run the tests of the optimized build (needs root)
-	@echo "make test-system takes about an hour on two cores."
 	@rm -f .build/log/test-system.json .build/log/test-system.summary
 	@Sources/Scripts/setup.sh python-3.11 packages programs docker
 	@python3 .ci/run-tests.py system
@@ -114,7 +113,7 @@ test-conformance: release ## compare with upstream etcd and etcdctl
 	@Sources/Scripts/setup.sh tests
 	$(PYTEST) Tests/ConformanceTests
 
-# Runs in each mode of the proxy, and takes about half an hour.
+# Runs in each mode of the proxy.
 test-proxy: release ## compare with upstream etcd through etcd-proxy
 	@Sources/Scripts/setup.sh tests
 	for mode in grpc http gateway; do THROUGH=$$mode $(PYTEST) Tests/ConformanceTests || exit 1; done
@@ -188,7 +187,7 @@ test-arm64: ## build for arm64 and test it under emulation
 # Two hours of `make bad-day`, random operations in a mixed cluster, rounds of kill -9, 500 failovers,
 # 200 kills each under confd, metad and the library, ranges of a gigabyte, 2,000 simulated seeds, the search
 # for each planted bug, the README's examples with every Compose file, and 200 random sequences of commands.
-test-long: release ## run the long tests (about four hours)
+test-long: release ## run the long tests
 	@PYTHON="$(PYTHON)" PYTEST="$(PYTEST)" .ci/long-tests.sh
 
 # Runs all programs through faults and operators' actions, with new seeds.
@@ -308,7 +307,7 @@ references: ## generate the reference pages
 	@Sources/Scripts/release.sh etcd-suite
 	$(PYTHON) Tests/Support/references.py
 
-# Writes to docs/images, and takes three minutes.
+# Writes to docs/images.
 screenshots: release ## retake the screenshots of the console
 	$(PYTHON) Tests/Support/screenshots.py
 

@@ -70,7 +70,7 @@ set_build_id() {
     printf %s "$hash" | basenc --base16 --decode | dd of="$1" bs=1 seek=$offset conv=notrunc status=none
 }
 
-[ -d "$scratch" ] || echo "release: the first build takes 4 to 10 minutes on two cores, and less on more"
+[ -d "$scratch" ] || echo "release: the first build takes much longer than later ones; docs/reference/performance.md#building has the times"
 mkdir -p "$dist"
 for name in $shipped; do
     built=$scratch/release/$name

@@ -12,7 +12,7 @@ from .server import Server
 from .stored import Administrator, content
 from .waiting import PATIENCE, until
 
-QUICK = ["--heartbeat-interval=50", "--election-timeout=500", "--strict-reconfig-check=false", "--bcrypt-cost=4"]
+QUICK = ["--strict-reconfig-check=false", "--bcrypt-cost=4"]
 
 
 class Process(Server):

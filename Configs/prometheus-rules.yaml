@@ -201,13 +201,11 @@ groups:
           summary: "{{ $labels.instance }} takes {{ $value | humanizeDuration }} to commit to its database"
           action: Find what else uses the disk of the data directory, or move the directory to a faster disk.
 
-      # In our members, which alone have etcd_swift_disk_stalled, the space in use counts towards the quota. In Go members the whole file does.
+      # Our members report what counts towards the quota. In upstream members, the whole file does.
       - alert: etcdDatabaseQuotaLowSpace
         expr: |
           100 * (
             last_over_time(etcd_swift_backend_quota_used_bytes{job=~".*etcd.*"}[5m])
-            or last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd.*"}[5m])
-            and last_over_time(etcd_swift_disk_stalled{job=~".*etcd.*"}[5m])
             or last_over_time(etcd_mvcc_db_total_size_in_bytes{job=~".*etcd.*"}[5m])
           )
           / (last_over_time(etcd_server_quota_backend_bytes{job=~".*etcd.*"}[5m]) > 0) > 95
@@ -223,8 +221,6 @@ groups:
         expr: |
           (
             predict_linear(etcd_swift_backend_quota_used_bytes{job=~".*etcd.*"}[4h], 4 * 3600)
-            or predict_linear(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd.*"}[4h], 4 * 3600)
-            and etcd_swift_disk_stalled{job=~".*etcd.*"}
             or predict_linear(etcd_mvcc_db_total_size_in_bytes{job=~".*etcd.*"}[4h], 4 * 3600)
           )
           > (etcd_server_quota_backend_bytes{job=~".*etcd.*"} > 0)
@@ -260,11 +256,8 @@ groups:
             The proxy's log gives the reason for each member. If the cluster is healthy, check the proxy's endpoints and certificates
             (docs/guide/proxy.md).
 
-      # A service without the gauge retries at least every five minutes, so its counter shows the same.
       - alert: etcdBackupFailing
-        expr: |
-          max by (job, instance) (etcd_backup_failing) == 1
-          or sum by (job, instance) (increase(etcd_backup_failures_total[7m])) > 0 unless on (job, instance) etcd_backup_failing
+        expr: max by (job, instance) (etcd_backup_failing) == 1
         for: 10m
         labels: {severity: warning}
         annotations:

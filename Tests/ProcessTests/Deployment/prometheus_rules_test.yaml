@@ -294,8 +294,8 @@ tests:
   - name: after a compaction the file counts towards the quota only in a Go member
     interval: 1m
     input_series:
-      - {series: 'etcd_swift_disk_stalled{job="etcd", instance="ours"}', values: 0x30}
-      - {series: 'etcd_swift_disk_stalled{job="etcd", instance="full"}', values: 0x30}
+      - {series: 'etcd_swift_backend_quota_used_bytes{job="etcd", instance="ours"}', values: 600x30}
+      - {series: 'etcd_swift_backend_quota_used_bytes{job="etcd", instance="full"}', values: 990x30}
       - {series: 'etcd_mvcc_db_total_size_in_bytes{job="etcd", instance="ours"}', values: 1010x30}
       - {series: 'etcd_mvcc_db_total_size_in_bytes{job="etcd", instance="full"}', values: 1010x30}
       - {series: 'etcd_mvcc_db_total_size_in_bytes{job="etcd", instance="go"}', values: 1010x30}
@@ -565,7 +565,6 @@ tests:
       - {series: 'etcd_swift_cluster_member{job="backup", instance="ours", server_id="1"}', values: 1x30}
       - {series: 'etcd_backup_failing{job="backup", instance="theirs"}', values: 1x30}
       - {series: 'etcd_swift_cluster_member{job="backup", instance="theirs", server_id="2"}', values: 1x30}
-      - {series: 'etcd_backup_failures_total{job="backup", instance="older", reason="storage"}', values: 0 1x4 2x4 3x4 4x4}
       - {series: 'etcd_backup_failures_total{job="backup", instance="once", reason="storage"}', values: 0 1x30}
       - {series: 'etcd_backup_interval_seconds{job="backup", instance="ours"}', values: 3600x30}
       - {series: 'etcd_backup_interval_seconds{job="backup", instance="dead"}', values: 3600 stale}
@@ -576,7 +575,6 @@ tests:
         exp_samples:
           - {labels: '{alertname="etcdCorruptAlarm", job="etcd"}', value: 1}
           - {labels: '{alertname="etcdBackupFailing", job="backup", instance="ours"}', value: 1}
-          - {labels: '{alertname="etcdBackupFailing", job="backup", instance="older"}', value: 1}
           - {labels: '{alertname="etcdBackupServiceDown", job="backup", instance="dead"}', value: 1}
     alert_rule_test:
       - eval_time: 5m

@@ -22,7 +22,7 @@ def run(*command, **variables):
 def test_the_help_has_one_short_line_for_each_target_in_four_groups():
     lines = run("make", "help").stdout.splitlines()
     targets = re.findall(r"(?m)^([a-z0-9-]+):", (paths.ROOT / "Makefile").read_text())
-    assert [line.split()[0] for line in lines if line.startswith("  ")] == [name for name in targets if name not in ("help", "test-quick")]
+    assert [line.split()[0] for line in lines if line.startswith("  ")] == [name for name in targets if name != "help"]
     assert [line for line in lines if line.isalpha()] == ["Run", "Test", "Release", "Maintain"]
     assert max(map(len, lines)) <= 90
 
@@ -62,7 +62,7 @@ def test_the_build_of_one_test_target_has_only_what_it_imports(tmp_path):
 
 
 def test_scripts_and_tests_read_the_same_releases():
-    assert {"oldest", "last"} <= releases.COMMITS.keys()
+    assert "last" in releases.COMMITS
     for name, commit in releases.COMMITS.items():
         assert run(".ci/release-commit.sh", name).stdout == f"{commit}\n"
     unknown = run(".ci/release-commit.sh", "nonsense")

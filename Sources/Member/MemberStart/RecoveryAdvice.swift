@@ -31,7 +31,7 @@ package struct RecoveryAdvice {
         guard Array(error.description.utf8).contains(Array(Advice.replaceMember.utf8)),
             ["lmdb", "db"].contains(where: { Files.stamp("\(flags.dataDirectory)/member/snap/\($0)") != nil })
         else { return error }
-        let source: String = "\(Self.word(flags.dataDirectory))\(log("from-wal-dir")) --with-uncommitted"
+        let source: String = "\(Self.word(flags.dataDirectory))\(log("from-wal-dir"))"
         return StartError(
             error.description + (error.description.hasSuffix(".") ? "" : ".")
                 + " Without other members and without a backup, recover from this member's database and what is left of its log: "

@@ -37,9 +37,8 @@ package struct SnapshotRestore {
     var chosenClusterID: ClusterID?
     /// The private key for an encrypted snapshot.
     var identityPath: String?
-    /// For a member's database: its log, if that is not beside it, and whether to apply all of it (`StoredFiles`).
+    /// For a member's database: its log, if that is not beside it. All of it is applied, because its last entries may have been acknowledged.
     package var sourceLog = ""
-    package var takesUncommitted = false
     /// Also write `member/snap/db` (`RestoredCheckpoint`).
     package var bboltPurpose: BboltPurpose?
     /// For a trial, on which no member starts.
@@ -86,7 +85,7 @@ package struct SnapshotRestore {
         // The disk that gets the data is more likely to have room for a copy than /tmp is.
         var scratch = PathText.absolute(dataDirectory)
         while scratch != "/", (try? Files.kind(scratch)) != .directory { scratch = Files.directory(of: scratch) }
-        let files = try StoredFiles(snapshot: snapshot, log: sourceLog, logFlag: "from-wal-dir", takesUncommitted: takesUncommitted)
+        let files = try StoredFiles(snapshot: snapshot, log: sourceLog, logFlag: "from-wal-dir", takesUncommitted: true)
         let source = try OpenedDatabase(files, identityPath: identityPath, scratch: scratch)
         try run(from: source, progress)
         return source.findings

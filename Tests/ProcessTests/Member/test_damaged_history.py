@@ -142,7 +142,7 @@ def test_the_printed_restore_has_the_writes_that_are_only_in_the_log(restored, t
     else:
         next(restored.data.glob("member/snap/*.snap")).unlink()
     restored.spawn()
-    assert restored.wait_exit() == 1 and "--with-uncommitted" in restored.log()
-    restore(restored, shutil.copytree(restored.data, tmp_path / "old"), "--with-uncommitted")
+    assert restored.wait_exit() == 1 and "what is left of its log" in restored.log()
+    restore(restored, shutil.copytree(restored.data, tmp_path / "old"))
     restored.start()
     assert [until(lambda key=key: restored.get(key), restored.log) for key in (b"old", b"only-in-the-log")] == [MARK, b"1"]

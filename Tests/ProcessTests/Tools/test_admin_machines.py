@@ -136,7 +136,7 @@ def test_a_lost_majority_is_recovered_from_the_running_survivor(machines):
         member.kill()
         member.forget()
         member.data.mkdir()
-    machines.change(m1, "restore", "--keep-members", "--with-uncommitted", m1.data)
+    machines.change(m1, "restore", "--keep-members", m1.data)
     for member in (m2, m3):
         machines.change(member, "join")
     machines.check_serve(b"saved")

@@ -22,8 +22,7 @@ enum ClusterRestore {
 
                 With one member on each machine, run this command on one machine, and then join on the others.
 
-                After the loss of a majority, pass the data directory of a surviving member in place of the snapshot, and add
-                --with-uncommitted.
+                After the loss of a majority, pass the data directory of a surviving member in place of the snapshot.
                 """,
             examples: "etcd-admin --founders m1=http://127.0.0.1:2380 --data-dirs /var/lib/etcd restore backup.db",
             flags: [
@@ -31,7 +30,7 @@ enum ClusterRestore {
                 .int("bump-revision", "add this to the revision and mark earlier revisions as compacted, so that watchers list their keys again"),
                 .bool("keep-members", "keep the current voters and learners, as the logs in --data-dirs list them"),
                 skipHashCheck,
-                UnpackedFile.identityFlag, StoredFiles.uncommittedFlag,
+                UnpackedFile.identityFlag, StoredFiles.impliedUncommittedFlag,
             ]
         ) { invocation throws(ExitError) in
             try AdminContext.restoring(invocation, needsEndpoints: false) { admin throws(ExitError) in try restore(admin, invocation) }

@@ -30,8 +30,7 @@ struct RestoreSource {
         try offline { () throws(ToolError) in
             try replacement.prepare(
                 snapshot: path, voters: members.voters, learners: members.learners, token: token, revisionBump: revisionBump,
-                skipsHashCheck: command.bool("skip-hash-check"), identityPath: command.text("identity"),
-                takesUncommitted: command.bool("with-uncommitted"))
+                skipsHashCheck: command.bool("skip-hash-check"), identityPath: command.text("identity"))
         }
         if !isOwnData { try stop() }
     }

@@ -33,7 +33,7 @@ const RECOVERY = {
     start: "docker compose start    # without Compose: docker start CONTAINER",
     force: [
       "# With the Compose files of etcd-swift. NAME is the survivor's name.",
-      "docker compose run --rm etcd-admin restore --keep-members --with-uncommitted /members/NAME",
+      "docker compose run --rm etcd-admin restore --keep-members /members/NAME",
       "docker compose up --detach --wait",
       "# With machine.yml, then run on each other machine: docker compose run --rm etcd-admin join",
       "# With other containers: copy the survivor's data directory, and start it once with --force-new-cluster.",

@@ -185,7 +185,7 @@ startFromSnapshot:
   cluster: ""
   # For encrypted backups: a Secret with the private key under the name `identity`.
   identitySecret: ""
-  # Added to the revision. Earlier revisions are marked as compacted, so that watchers read all keys again.
+  # Added to the revision, which is then marked as compacted. With 0, the revision exceeds that of the backup and of the replaced cluster by 1000000000.
   bumpRevision: 0
 
 # CPU and memory for each member. There is no CPU limit, because a throttled member misses heartbeats and causes elections.

@@ -61,6 +61,7 @@ extension Replica {
         disk.timeQuorum(lastIndex: raft.lastIndex, committed: raft.committed, now: now)
         tickSites(into: &effects)
         weighDisputes(into: &effects)
+        askForRaisedRevision(into: &effects)
         tickEarlyRequests()
         fences.age(now: now, requestTimeout: configuration.requestTimeout)
         compactByItself()

@@ -89,6 +89,7 @@ package struct Replica: ~Copyable {
     var corruption: CorruptionMonitor
     /// Peers of other histories, and those that say that this member must not go on.
     var history: HistoryWatch
+    var raisedRevision: RaisedRevisionCheck = .init()
     /// Takeovers, the calls about sites, and the leader's standby.
     var sites: SiteTracking
     /// What the driver was last told about the cluster.

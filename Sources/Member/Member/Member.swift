@@ -142,8 +142,8 @@ package final class Member {
     private func keepPodInformed(of status: SharedStatus, _ transport: PeerTransport, cluster: ClusterID, id: MemberID) {
         guard let pod else { return }
         pod.attach(control)
-        podUpdates = SignsOfLife(every: .milliseconds(250), on: peerLoop) {
-            pod.publish(status.value, cluster: cluster, id: id, isLinked: transport.isLinked)
+        podUpdates = SignsOfLife(every: .milliseconds(250), on: peerLoop) { [metrics] in
+            pod.publish(status.value, revision: metrics.replica.counters.currentRevision, cluster: cluster, id: id, isLinked: transport.isLinked)
         }
     }
 

@@ -20,6 +20,7 @@ package final class PodLink: Sendable {
         var control: Mailbox<MemberControl>?
         var objection: String? = "the member starts"
         var isAgentRunning: Bool = true
+        var revision: Int64 = 0
     }
 
     private let flags: EtcdConfiguration
@@ -75,7 +76,10 @@ package final class PodLink: Sendable {
     package func attach(_ control: Mailbox<MemberControl>) { state.withLock { $0.control = control } }
     func note(obstacle: String) { state.withLock { $0.progress.obstacle = obstacle } }
 
-    package func publish(_ replica: ReplicaStatus, cluster: ClusterID, id: MemberID, isLinked: (MemberID) -> Bool) {
+    package var revision: Int64 { state.withLock { $0.revision } }
+
+    package func publish(_ replica: ReplicaStatus, revision: Int64, cluster: ClusterID, id: MemberID, isLinked: (MemberID) -> Bool) {
+        state.withLock { $0.revision = revision }
         var status = PodMemberStatus(cluster: cluster, id: id)
         status.role = Self.role(replica)
         status.removed = Set(replica.removedMembers)

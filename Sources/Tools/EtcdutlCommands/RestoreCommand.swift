@@ -20,6 +20,9 @@ enum RestoreCommand {
                 and the same --initial-cluster, then start all members. If it is interrupted, run it again: a directory appears complete
                 or not at all.
 
+                The restore raises the revision by 1000000000 and marks it as compacted, so that no revision is used twice and watchers
+                read their keys again. Upstream's etcdutl does not, so restore all members with the same tool and the same flags.
+
                 Instead of a snapshot, you can pass the data directory of a stopped or killed member. The restore then includes the
                 writes that only the member's log contains.
                 """,
@@ -36,7 +39,7 @@ enum RestoreCommand {
                 CommandFlag("name", nil, .string, "default", "this member's name in --initial-cluster"),
                 CommandFlag("skip-hash-check", nil, .bool, "false", "accept a file without a checksum, such as a stopped member's database"),
                 CommandFlag("initial-memory-map-size", nil, .uint, mapSize, "has no effect here"),
-                CommandFlag("bump-revision", nil, .uint, "0", "add this to the revision, so that no revision that clients have seen is reused"),
+                CommandFlag("bump-revision", nil, .uint, "0", "add this to the revision instead of 1000000000; 0 keeps the revision and the history"),
                 CommandFlag("mark-compacted", nil, .bool, "false", "force all watches to restart; must be used together with --bump-revision"),
                 CommandFlag("from-wal-dir", nil, .string, "", "log of the member whose data is restored, if it is not in its data directory"),
                 CommandFlag("keep-bbolt", nil, .bool, "false", "also write member/snap/db; enabled by ETCD_KEEP_BBOLT=true, and in the compat image"),
@@ -60,9 +63,10 @@ enum RestoreCommand {
         // As in etcdutl, an empty directory name is replaced by this one.
         let directory = flags.text("data-dir").isEmpty ? name + ".etcd" : flags.text("data-dir")
         if flags.text("data-dir").isEmpty { try ComposeRestore.checkDefault(directory) }
-        let bump = flags.uint("bump-revision")
+        let isExplicit: Bool = flags.isSet("bump-revision") || flags.isSet("mark-compacted")
+        let bump: UInt64 = isExplicit ? flags.uint("bump-revision") : SnapshotRestore.defaultRevisionBump
         // etcd's tool prints this sentence if either flag is given without the other.
-        guard (bump > 0) == flags.bool("mark-compacted") else {
+        guard !isExplicit || (bump > 0) == flags.bool("mark-compacted") else {
             throw ToolError("--mark-compacted required if --revision-bump > 0", status: 128)
         }
         var bar = ProgressBar("restoring")
@@ -71,7 +75,7 @@ enum RestoreCommand {
             snapshot: snapshot, name: name, dataDirectory: directory,
             walDirectory: flags.text("wal-dir").isEmpty ? nil : flags.text("wal-dir"), founders: try founders(flags),
             token: flags.text("initial-cluster-token"), skipsHashCheck: flags.bool("skip-hash-check"), revisionBump: bump,
-            marksCompacted: flags.bool("mark-compacted"), logger: Logger.tool, identityPath: flags.text("identity"))
+            marksCompacted: bump > 0, logger: Logger.tool, identityPath: flags.text("identity"))
         work.sourceLog = flags.text("from-wal-dir")
         work.bboltPurpose = try RestoredCheckpoint.purpose(flag: flags.isSet("keep-bbolt") ? flags.bool("keep-bbolt") : nil)
         let findings = try work.run { done, of in

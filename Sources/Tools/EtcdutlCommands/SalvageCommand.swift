@@ -70,7 +70,7 @@ enum SalvageCommand {
             StandardStreams.errorLine(
                 "Warning: the last \(findings.applied) requests of `etcdutl log \(member.log ?? "")` were applied without "
                     + "the lost data. Requests that depend on it may have changed other keys than before, and got other "
-                    + "revisions: check them, and restore with --bump-revision and --mark-compacted"
+                    + "revisions: check them"
             )
         }
         if report.intactFrom == nil,

@@ -19,6 +19,9 @@ import StoreV2
 /// A `member` that is there already may be a mount point, or have one in it, and cannot be replaced. Then the files are written in their places, and
 /// the last step removes `member/member.restoring`.
 package struct SnapshotRestore {
+    /// More revisions than a cluster makes between a backup and its restore. It is a constant, because each member is restored separately.
+    package static let defaultRevisionBump: UInt64 = 1_000_000_000
+
     var snapshot: String
     var name: String
     var dataDirectory: String
@@ -30,6 +33,8 @@ package struct SnapshotRestore {
     var skipsHashCheck: Bool
     /// Added to the latest revision, so that no client sees a revision twice; 0 for none.
     var revisionBump: UInt64
+    /// The bump is added to this revision if the snapshot's is lower: that of the cluster which the restore replaces.
+    var replacedRevision: Int64 = 0
     /// Marks all earlier revisions as compacted, so that watchers must start again.
     var marksCompacted: Bool
     var logger: Logger
@@ -301,7 +306,7 @@ package struct SnapshotRestore {
             if revision.main > latest { latest = revision.main }
             return true
         }
-        let (bumped, overflow) = latest.addingReportingOverflow(Int64(clamping: revisionBump))
+        let (bumped, overflow) = max(latest, replacedRevision).addingReportingOverflow(Int64(clamping: revisionBump))
         guard !overflow, bumped < .max else { throw ToolError("--bump-revision \(revisionBump): revision \(latest) plus this is too large") }
         logger.info(
             "bumping latest revision",

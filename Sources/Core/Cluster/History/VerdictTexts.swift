@@ -9,8 +9,8 @@ package struct VerdictTexts {
 
     private static let restoreAlike: String =
         "Keep all data directories and snapshots, and decide which data is correct. Then either stop all members and restore the same snapshot on "
-        + "each into a new directory, or, if a majority has the correct data, remove the others from the cluster and add them again with empty "
-        + "directories"
+        + "each into a new directory with the same --bump-revision, or, if a majority has the correct data, remove the others from the cluster and "
+        + "add them again with empty directories"
 
     package init(_ evidence: Evidence, among members: [ClusterMember], keepCommand: String) {
         self.evidence = evidence

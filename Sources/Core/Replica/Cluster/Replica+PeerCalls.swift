@@ -24,6 +24,8 @@ enum PeerCallPurpose {
     case hash(comparison: UInt64)
     /// The number of a survey (`SiteOutput.questions`).
     case state(survey: UInt64)
+    /// A question of `RaisedRevisionCheck`.
+    case raisedRevision
 }
 
 /// Questions to other members that are not answered yet.
@@ -53,6 +55,7 @@ extension Replica {
         case .version(let round): versionAnswered(round, from: member, answer)
         case .promotion(let promotion): promotionAnswered(promotion, answer, into: &effects)
         case .hash(let comparison): corruption.answered(comparison, by: member, answer.successfulBody, raft)
+        case .raisedRevision: raisedRevisionAnswered(by: member, answer, into: &effects)
         case .state(let survey): surveyAnswered(survey, by: member, answer, into: &effects)
         }
     }

@@ -69,6 +69,7 @@ extension Replica {
 
     /// A member with data asks its peers before it serves, because the cluster may have been recovered while it was down.
     private var isAskingPeers: Bool {
+        if raisedRevision.isAsking { return true }
         guard configuration.directory != nil, uptime < configuration.listeningTime, !isBlank else { return false }
         return !history.hasAskedPeers(historyFacts, now: now)
     }

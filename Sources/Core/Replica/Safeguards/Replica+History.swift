@@ -55,7 +55,10 @@ extension Replica {
 
     mutating func meet(_ encounter: Encounter, into effects: inout Effects) {
         guard !sites.isFencedForGood else { return }
-        if encounter.answer == .accepted { abandonedLocks.notePeer(encounter.target, isUpstream: encounter.peer.program == .upstream) }
+        if encounter.answer == .accepted {
+            abandonedLocks.notePeer(encounter.target, isUpstream: encounter.peer.program == .upstream)
+            checkRaisedRevision(of: encounter, into: &effects)
+        }
         history.note(encounter, historyFacts, now: now)
         weighDisputes(into: &effects)
     }

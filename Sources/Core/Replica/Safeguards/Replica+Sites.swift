@@ -55,6 +55,7 @@ extension Replica {
             return false
         }
         if sites.isInUse, !sites.admits(message, isConfirmed: isConfirmed, term: raft.term, hearsLeader: hearsLeader) { return false }
+        if raisedRevision.isOpen, raisedRevision.differing.contains(message.from) { return false }
         return !history.isOpen || !history.ignores(message, now: now)
     }
 

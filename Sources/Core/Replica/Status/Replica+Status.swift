@@ -10,9 +10,9 @@ import StateMachine
 extension Replica {
     /// To be called when one of the causes below may have changed. The first that holds decides.
     mutating func reviewStatus(into effects: inout Effects) {
+        let isDiverged: Bool = history.isDiverged || waitsForRaisedRevision
         let next: ServiceStatus =
-            if let restriction = sites.restriction { ServiceStatus(restriction) } else if isWithoutDatabase { .rebuilding } else if history.isDiverged
-            {
+            if let restriction = sites.restriction { ServiceStatus(restriction) } else if isWithoutDatabase { .rebuilding } else if isDiverged {
                 .diverged
             } else if corruption.isContested { .contested } else if early.hasCaughtUp { .serving } else { .starting }
         guard next != status else { return }

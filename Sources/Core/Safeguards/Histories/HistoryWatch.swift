@@ -70,6 +70,12 @@ package struct HistoryWatch {
 
     private var descent: Descent { record.descent(of: origin) }
 
+    /// The revision with which the history began, if its restore has raised it.
+    package var raisedRevision: Int64? {
+        guard let origin, let saved = descent.ancestors.first?.sharedRevision else { return nil }
+        return saved > 0 && saved < origin.revision ? origin.revision : nil
+    }
+
     package func lineage(after takeover: Sitepb.Takeover?) -> Lineage { Lineage(origin, takeover: takeover, descent: descent) }
 
     /// What this member tells its peers.

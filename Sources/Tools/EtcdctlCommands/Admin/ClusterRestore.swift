@@ -27,7 +27,10 @@ enum ClusterRestore {
             examples: "etcd-admin --founders m1=http://127.0.0.1:2380 --data-dirs /var/lib/etcd restore backup.db",
             flags: [
                 .string("initial-cluster-token", "cluster token; defaults to the token in the members' environment variables, or etcd-cluster"),
-                .int("bump-revision", "add this to the revision and mark earlier revisions as compacted, so that watchers list their keys again"),
+                .int(
+                    "bump-revision",
+                    "add this to the snapshot's revision; 0 keeps the history. By default, the revision exceeds that of the snapshot and of the "
+                        + "replaced data by 1000000000"),
                 .bool("keep-members", "keep the current voters and learners, as the logs in --data-dirs list them"),
                 skipHashCheck,
                 UnpackedFile.identityFlag, StoredFiles.impliedUncommittedFlag,

@@ -11,7 +11,7 @@ extension DataReplacement {
     /// from the leader. A `revisionBump` also marks all earlier revisions as compacted. Without a token, the members get a `RestoredIdentity`.
     package func prepare(
         snapshot: String, voters: [EtcdConfiguration.Member], learners: [EtcdConfiguration.Member], token given: String?, revisionBump: UInt64,
-        skipsHashCheck: Bool, identityPath: String?
+        replacedRevision: Int64, skipsHashCheck: Bool, identityPath: String?
     ) throws(ToolError) {
         // A restore begins another history. By the id, backups and members of the earlier one are kept apart from it.
         let clusterID = ClusterID(Entropy.number())
@@ -34,6 +34,7 @@ extension DataReplacement {
                 snapshot: snapshot, name: founder.name, dataDirectory: staging(founder.name), walDirectory: nil,
                 founders: founders.ordered { $0.id < $1.id }, token: token, skipsHashCheck: skipsHashCheck, revisionBump: revisionBump,
                 marksCompacted: revisionBump > 0, logger: Logger(level: .error), chosenClusterID: clusterID)
+            restore.replacedRevision = replacedRevision
             restore.bboltPurpose = try RestoredCheckpoint.purpose()
             try restore.run(from: source) { _, _ in }
         }

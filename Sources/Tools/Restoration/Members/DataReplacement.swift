@@ -69,6 +69,9 @@ package final class DataReplacement {
         try Files.makeDirectories(staging(name))
     }
 
+    /// Lets `prepare` run again.
+    package func discardPrepared() throws(ToolError) { try reported { for name in names { try Files.removeContents(staging(name)) } } }
+
     // MARK: Stopping the members
 
     /// Ours lock the first file, and members of both kinds the newest segment of their log. Nil if the member runs.

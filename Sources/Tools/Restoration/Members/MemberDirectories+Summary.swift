@@ -2,6 +2,7 @@ import Cluster
 import CommandLine
 import DataFiles
 import EtcdBase
+import EtcdPlatform
 import Offline
 
 extension DataSummary {
@@ -20,6 +21,16 @@ extension DataSummary {
 }
 
 extension MemberDirectories {
+    /// The highest revision that a member is known to have reached. A running member shows only the revision with which its history began.
+    package var knownRevision: Int64 {
+        let revisions: [Int64] = names.flatMap { name -> [Int64] in
+            let origin: Origin? = (try? Files.read(path(name) + "/member/origin", bytesMax: 256)).flatMap { Origin(text: $0.string) }
+            let stored: StoredKeys? = try? StoredKeys(StoredFiles(path(name), logFlag: nil), identityPath: nil, appliesLog: false)
+            return [origin?.revision ?? 0, stored?.revision ?? 0]
+        }
+        return revisions.max() ?? 0
+    }
+
     /// Prints what is about to be restored. A file that cannot be read is left to the restore, which explains the damage.
     @discardableResult
     func announce(_ source: OpenedDatabase) -> DataSummary? {

@@ -1,4 +1,5 @@
 import Cluster
+import CommandLine
 import DataFiles
 import EtcdBase
 import EtcdPlatform
@@ -18,17 +19,17 @@ package struct DataBackup {
     package var log: String
     var target: String
     var targetLog: String
-    /// Only a stopped member's keys of the v3 API can be copied. Those of the v2 API can also be read while the member runs.
-    var hasV3Keys: Bool
-    /// How long to wait for a member that is still stopping.
-    var timeout: Interval
+    private var hasV3Keys: Bool
 
-    package init(
-        directory: String, log: String, target: String, targetLog: String, hasV3Keys: Bool, timeout: Interval
-    ) {
+    package init(directory: String, log: String, target: String, targetLog: String, hasV3Keys: Bool) {
         (self.directory, self.log, self.target, self.targetLog) = (directory, log, target, targetLog)
-        (self.hasV3Keys, self.timeout) = (hasV3Keys, timeout)
+        self.hasV3Keys = hasV3Keys
     }
+
+    /// A running member has written something that makes the copy inconsistent.
+    private struct Overtaken: Error {}
+
+    private static let attemptsMax: Int = 10
 
     private var building: String { target + "/member.backup" }
 
@@ -43,12 +44,10 @@ package struct DataBackup {
             if !targetLog.isEmpty, try WALReader.exists(targetLog) {
                 throw ToolError("there is a log in \(targetLog); name an empty directory as --backup-wal-dir")
             }
-            let lock = hasV3Keys ? try source.lock(timeout: timeout) : nil
+            // A member that is stopped must not start meanwhile.
+            let lock: FileDescriptor? = source.lockIfStopped()
             defer { _ = lock }
-            // An earlier attempt may have been killed.
-            try Files.removeTree(building)
-            try Files.makeDirectories(building + "/snap")
-            do { try copy(source) } catch {
+            do { try copyRepeatedly(source) } catch {
                 try? Files.removeTree(building)
                 throw error
             }
@@ -58,10 +57,26 @@ package struct DataBackup {
         } catch let error as ToolError { throw error } catch { throw ToolError("\(error)") }
     }
 
+    private func copyRepeatedly(_ source: MemberFiles) throws {
+        for _ in 0..<Self.attemptsMax {
+            do { return try copy(source) } catch is Overtaken { continue }
+        }
+        let advice: String = "use `etcdctl snapshot save`, or stop the member"
+        guard source.database == nil else { throw ToolError("the member on \(directory) changed its database during each attempt; \(advice)") }
+        // Kubespray runs this command on a busy upstream member before it replaces that member, and saves a snapshot too.
+        var withoutV3: DataBackup = self
+        withoutV3.hasV3Keys = false
+        try withoutV3.copy(source)
+        StandardStreams.errorLine("Warning: the copy has no v3 keys, because the running upstream member changes its database all the time; \(advice)")
+    }
+
     private func copy(_ source: MemberFiles) throws {
+        // An earlier attempt may have been killed.
+        try Files.removeTree(building)
+        try Files.makeDirectories(building + "/snap")
         // The log comes first: what a running member commits meanwhile is then in the database or in neither.
         let recovered = try source.readLog()
-        let backend = try openDatabase(source)
+        var backend = try openDatabase(source)
         var v2 = try V2Store(from: backend)
         var base = recovered.snapshot?.record ?? WALSnapshot()
         if v2.isStored, backend.appliedIndex >= base.index {
@@ -76,15 +91,20 @@ package struct DataBackup {
             id: MemberID(Entropy.number()), name: "backup", peerURLs: ["http://start-it-with--force-new-cluster:2380"])
         v2.found([place])
         base.configuration = ConfState(voters: [place.id])
-        try writeDatabase(backend, place, base)
+        let applied: (index: LogIndex, term: Term) = (hasV3Keys ? max(backend.appliedIndex, base.index) : base.index, backend.appliedTerm)
+        try writeDatabase(&backend, place, base)
         var text = ByteBuffer()
         v2.writeSnapshot(into: &text)
         let snapshot = RaftSnapshot(
             index: base.index, term: base.term, configuration: ConfState(voters: [place.id]), data: Bytes(text.freeze()))
         try SnapFiles(building + "/snap").save(snapshot)
-        let entries = recovered.log.entries.filter { $0.index > base.index }.map(emptied)
-        let state = HardState(
-            term: max(recovered.log.state.term, base.term), vote: .zero, commit: max(recovered.log.state.commit, base.index))
+        var entries: [Entry] = recovered.log.entries.filter { $0.index > base.index }.map(emptied)
+        // The database of a running member may be ahead of the log that was read before it.
+        while case let next = (entries.last?.index ?? base.index).next, next <= applied.index {
+            entries.append(Entry(term: max(applied.term, entries.last?.term ?? base.term), index: next, kind: .normal, data: Bytes()))
+        }
+        let term: Term = max(recovered.log.state.term, entries.last?.term ?? base.term)
+        let state = HardState(term: term, vote: .zero, commit: max(recovered.log.state.commit, applied.index))
         var wal = try WALWriter.create(
             targetLog.isEmpty ? building + "/wal" : targetLog,
             metadata: WALMetadata(memberID: MemberID(Entropy.number()), clusterID: ClusterID(Entropy.number())), entries: entries, state: state)
@@ -104,22 +124,38 @@ package struct DataBackup {
     private func openDatabase(_ source: MemberFiles) throws -> Backend {
         if let ours = source.database { return try Backend(Engine.open(reading: ours)) }
         guard hasV3Keys else { return .inMemory() }
-        let bolt = "\(source.snap)/db"
+        let bolt: String = building + "/import-source"
+        try copyBetweenCommits("\(source.snap)/db", to: bolt)
         let mapBytes = Engine.mapBytes(forFileOf: try FileDescriptor(bolt).size())
         var work = try BoltImport(bolt, to: building + "/import", mapBytes: mapBytes, isGoMembers: true)
         while try work.step() == .more {}
         return try Backend.open(path: building + "/import", mapBytes: mapBytes)
     }
 
-    private func writeDatabase(_ backend: borrowing Backend, _ place: ClusterMember, _ base: WALSnapshot) throws {
+    /// Each commit of bbolt ends with one of the first two pages. Until then it writes only to pages that the last commit does not use.
+    private func copyBetweenCommits(_ bolt: String, to copy: String) throws {
+        func firstPages() throws -> [UInt8] {
+            var bytes = ByteBuffer()
+            try FileDescriptor(bolt).read(128 << 10, at: 0, into: &bytes)
+            return bytes.span.array
+        }
+        let before: [UInt8] = try firstPages()
+        try Files.copy(bolt, to: copy)
+        guard try firstPages() == before else { throw Overtaken() }
+    }
+
+    private func writeDatabase(_ backend: inout Backend, _ place: ClusterMember, _ base: WALSnapshot) throws {
         let isAhead = hasV3Keys && backend.appliedIndex > base.index
         let position = isAhead ? (backend.appliedIndex.rawValue, backend.appliedTerm.rawValue) : (base.index.rawValue, base.term.rawValue)
         let writer = hasV3Keys ? backend.makeWriter() : Backend.inMemory().makeWriter()
+        let (index, compaction): ([UInt8]?, [UInt8]?) = Self.progress(of: backend)
+        var isAtIndex: Bool = true
         var export = try BoltExport(to: building + "/snap/db", hasV2Keys: false) { bucket, rows in
             switch bucket {
             case .members: rows = [(Array(place.id.hex.utf8), Array(place.json.utf8))]
             case .membersRemoved, .cluster: rows = []
             case .meta:
+                isAtIndex = rows.first { $0.key == MetaKey.consistentIndex.bytes }?.value == index
                 let confState = "{\"voters\":[\(place.id)],\"auto_leave\":false}"
                 let written: [(MetaKey, [UInt8])] = [
                     (.consistentIndex, Self.bytes(position.0)), (.term, Self.bytes(position.1)), (.confState, Array(confState.utf8)),
@@ -130,9 +166,21 @@ package struct DataBackup {
             default: break
             }
         }
-        while try export.step(writer) == .more {}
+        do throws(BackendError) {
+            while try export.step(writer) == .more { if hasV3Keys, !isAtIndex { break } }
+        } catch {
+            // Only a compaction changes rows that the export has counted.
+            if case .system(path: "a snapshot", _, _) = error { throw Overtaken() }
+            throw error
+        }
+        backend.renew()
+        guard !hasV3Keys || isAtIndex && Self.progress(of: backend).compaction == compaction else { throw Overtaken() }
         try FileDescriptor(building + "/snap/db", [.write]).sync()
-        for name in ["import", "import-lock"] where try Files.kind("\(building)/\(name)") != nil { try Files.remove("\(building)/\(name)") }
+        for name in ["import", "import-lock", "import-source"] where try Files.kind("\(building)/\(name)") != nil { try Files.remove("\(building)/\(name)") }
+    }
+
+    private static func progress(of backend: borrowing Backend) -> (index: [UInt8]?, compaction: [UInt8]?) {
+        (backend.value(.meta, key: MetaKey.consistentIndex.bytes), backend.value(.meta, key: MetaKey.scheduledCompactRevision.bytes))
     }
 
     private static func bytes(_ number: UInt64) -> [UInt8] {

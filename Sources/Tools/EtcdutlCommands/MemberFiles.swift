@@ -6,7 +6,7 @@ import Offline
 import Storage
 import StoreV2
 
-/// The files of a member, ours or a Go one, for tools that read them and change nothing. The member may run, unless `lock` is held.
+/// The files of a member, ours or a Go one, for tools that read them and change nothing. The member may run, unless it is locked.
 package struct MemberFiles {
     let snap: String
     package let log: String
@@ -22,21 +22,14 @@ package struct MemberFiles {
     /// Our database. A Go member has none.
     package var database: String? { DatabaseChoice.current(in: snap, log: log) == "\(snap)/lmdb" ? "\(snap)/lmdb" : nil }
 
-    /// Keeps a member from running as long as the result lives. Waits for one that is still stopping.
-    package func lock(timeout: Interval) throws(ToolError) -> FileDescriptor {
-        let limit = Clock.now + timeout
-        let waker = Waker()
-        while true {
-            do throws(FileError) {
-                let newest = try Files.list(log).compactMap { WALSegmentName(fileName: $0) }.max()
-                let segment = try FileDescriptor("\(log)/\(newest?.description ?? "")", .write)
-                if try segment.lockExclusively() { return segment }
-            } catch { throw ToolError("\(error)") }
-            guard Clock.now < limit else {
-                throw ToolError("a member runs on \(log). Stop it, or use `etcdctl snapshot save`, which copies the data of a running member")
-            }
-            waker.park(until: Clock.now + .milliseconds(100))
-        }
+    /// Keeps a member from running as long as the result lives. Nil if it runs already.
+    func lockIfStopped() -> FileDescriptor? {
+        do throws(FileError) {
+            guard let newest = try Files.list(log).compactMap({ WALSegmentName(fileName: $0) }).max() else { return nil }
+            let segment = try FileDescriptor("\(log)/\(newest)", .write)
+            if try segment.lockExclusively() { return segment }
+        } catch {}
+        return nil
     }
 
     /// The newest `.snap` file, and the log after it.

@@ -1,10 +1,12 @@
 """`etcdutl backup`, `ETCDCTL_API=2 etcdctl backup` and `etcdutl check v2store`, on data directories of ours and of the official etcd."""
 
+import contextlib
 import os
 
 import pytest
 
 from etcdtest import paths
+from etcdtest.cluster import Writer
 from etcdtest.rpc import Client
 from etcdtest.server import Server
 from etcdtest.utl import fill, hash_of, run, utl
@@ -80,22 +82,43 @@ def test_a_new_cluster_starts_with_the_keys_of_both_apis(kind, target):
 
 
 @KINDS
-def test_the_keys_of_the_v2_api_are_copied_while_the_member_runs(kind):
+def test_all_keys_are_copied_while_the_member_runs(kind):
     with server(kind) as old, server(OURS) as new:
         old.start()
         write(old)
         etcdctl2("backup", "--data-dir", old.data, "--backup-dir", new.data, "--backup-wal-dir", new.directory / "wal")
-        keys = tree(old)
+        before = content(old)
         new.flags = ["--force-new-cluster", "--wal-dir", str(new.directory / "wal")]
         new.start()
-        assert tree(new) == keys
-        client = Client(new.address)
-        assert client.call("Range", key=b"\0", range_end=b"\0").count == 0
-        client.close()
-        done = etcdctl2("backup", "--data-dir", old.data, "--backup-dir", old.directory / "other", "--with-v3", code=1)
-        assert "a member runs on" in done.stderr and "snapshot save" in done.stderr
-        assert not (old.directory / "other/member").exists()
-        assert content(old)[4] == keys
+        assert content(new) == before
+
+
+def test_the_v3_keys_are_left_out_only_on_request():
+    with server(OURS) as old, server(OURS) as new:
+        old.start()
+        write(old)
+        etcdctl2("backup", "--data-dir", old.data, "--backup-dir", new.data, "--with-v3=false")
+        new.flags = ["--force-new-cluster"]
+        new.start()
+        assert tree(new) == tree(old)
+        with contextlib.closing(Client(new.address)) as client:
+            assert client.call("Range", key=b"\0", range_end=b"\0").count == 0
+
+
+def test_a_copy_of_a_member_that_writes_and_compacts_has_every_key_up_to_its_revision(clusters):
+    cluster = clusters("ours", flags=["--backend-batch-interval=20ms"])
+    member, writer = cluster.any(), Writer(cluster)
+    for _ in range(3):
+        writer.wait_for(100)
+        member.call("Compact", revision=(acknowledged := member.revision))
+        with server(OURS) as new:
+            etcdctl2("backup", "--data-dir", member.data, "--backup-dir", new.data)
+            new.flags = ["--force-new-cluster"]
+            with contextlib.closing(Client(new.start().address)) as client:
+                found = client.call("Range", key=b"\0", range_end=b"\0")
+            assert found.header.revision >= acknowledged
+            assert found.kvs == member.call("Range", key=b"\0", range_end=b"\0", revision=found.header.revision).kvs
+    writer.stop()
 
 
 def test_what_is_refused(stopped, tmp_path):

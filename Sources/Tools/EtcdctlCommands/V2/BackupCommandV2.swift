@@ -4,12 +4,12 @@ import EtcdctlCore
 import EtcdutlCommands
 import Offline
 
-/// `ETCDCTL_API=2 etcdctl backup`: the same as `etcdutl backup`, but for the default of `--with-v3`.
+/// `ETCDCTL_API=2 etcdctl backup`: the same as `etcdutl backup`.
 enum BackupCommandV2 {
     static let command = Command(
         "backup", "Copy a member's data directory for a new cluster",
         text: """
-            Start the copy with `etcd --force-new-cluster`. The member may run meanwhile, unless --with-v3 is given.
+            Start the copy with `etcd --force-new-cluster`. The member may run meanwhile.
             """,
         examples: "etcdctl backup --data-dir /var/lib/etcd --backup-dir /backup/etcd",
         flags: [
@@ -17,13 +17,13 @@ enum BackupCommandV2 {
             .string("wal-dir", "directory of the member's log, if it is not in --data-dir"),
             .string("backup-dir", "data directory to create; required"),
             .string("backup-wal-dir", "separate directory for the copy's log, instead of --backup-dir"),
-            .bool("with-v3", "also copy the v3 keys; the member must be stopped"),
+            .bool("with-v3", "the copy has the v3 keys unless --with-v3=false is given"),
         ]
     ) { invocation throws(ExitError) in
         do throws(ToolError) {
             try DataBackup(
                 directory: invocation.text("data-dir"), log: invocation.text("wal-dir"), target: invocation.text("backup-dir"),
-                targetLog: invocation.text("backup-wal-dir"), hasV3Keys: invocation.bool("with-v3"), timeout: .seconds(1)
+                targetLog: invocation.text("backup-wal-dir"), hasV3Keys: invocation.bool("with-v3") || !invocation.isGiven("with-v3")
             ).run()
         } catch { throw ExitError(error.status, error.description) }
     }

@@ -1,5 +1,6 @@
 import CommandLine
 import EtcdPlatform
+import EtcdctlCore
 import Offline
 import Restoration
 

@@ -182,7 +182,7 @@ services:
       start_period: 1ms
 
   # Saves snapshots, changes members, and restores them: `docker compose run --rm etcd-admin --help`.
-  admin: &admin
+  etcd-admin: &admin
     <<: *program
     restart: "no"
     healthcheck: {disable: true}

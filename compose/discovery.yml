@@ -66,7 +66,7 @@ services:
       ETCD_INITIAL_ADVERTISE_PEER_URLS: http://etcd2:2380
       ETCD_LEADER_PRIORITY: ${ETCD2_LEADER_PRIORITY:-0}
 
-  # It waits until `admin add-learner etcd3` adds it to the cluster, and then joins.
+  # It waits until `etcd-admin add-learner etcd3` adds it to the cluster, and then joins.
   etcd3:
     extends: {file: common.yml, service: waiting-member}
     hostname: etcd3
@@ -92,14 +92,11 @@ services:
   cluster-ready: {extends: {file: common.yml, service: cluster-ready}}
 
   # Runs only on request, with the volumes of all members: `docker compose -f compose/discovery.yml run --rm etcd-admin --help`.
-  etcd-admin: &admin
-    extends: {file: common.yml, service: admin}
+  etcd-admin:
+    extends: {file: common.yml, service: etcd-admin}
     profiles: [admin]
     # A restored cluster gets the same token.
     environment: {ETCD_DISCOVERY: *token}
-
-  # The same service under its shorter name.
-  admin: *admin
 
 volumes:
   etcd0:

@@ -149,8 +149,8 @@ services:
     volumes: [{type: bind, source: "${ETCD_SNAPSHOT_FOLDER:-${PWD:-..}}", target: /files}]
     tmpfs: ["/etcd-data"]
 
-  etcd-admin: &admin
-    extends: {file: common.yml, service: admin}
+  etcd-admin:
+    extends: {file: common.yml, service: etcd-admin}
     profiles: [admin]
     entrypoint:
       - /usr/local/bin/etcd-admin
@@ -161,9 +161,6 @@ services:
       - --owner=${ETCD_OWNER:-65532:65532}
     environment: {ETCDCTL_ENDPOINTS: *members}
     volumes: ["etcd4:/members/etcd4", "etcd5:/members/etcd5"]
-
-  # The same service under its shorter name.
-  admin: *admin
 
   backup: {extends: {file: backup.yml, service: backup}, profiles: [backup], environment: {ETCD_BACKUP_ENDPOINTS: *members}}
   confd: {extends: {file: confd.yml, service: confd}, profiles: [confd], environment: {CONFD_NODE: *members}}

@@ -50,7 +50,7 @@ services:
       ETCD_INITIAL_ADVERTISE_PEER_URLS: http://etcd2:2380
       ETCD_LEADER_PRIORITY: ${ETCD2_LEADER_PRIORITY:-0}
 
-  # It waits until `admin add-learner etcd3` adds it to the cluster, and then joins.
+  # It waits until `etcd-admin add-learner etcd3` adds it to the cluster, and then joins.
   etcd3:
     extends: {file: common.yml, service: waiting-member}
     hostname: etcd3
@@ -75,12 +75,9 @@ services:
   cluster-ready: {extends: {file: common.yml, service: cluster-ready}}
 
   # Runs only on request, with the volumes of all members: `docker compose run --rm etcd-admin --help`.
-  etcd-admin: &admin
-    extends: {file: common.yml, service: admin}
+  etcd-admin:
+    extends: {file: common.yml, service: etcd-admin}
     profiles: [admin]
-
-  # The same service under its shorter name.
-  admin: *admin
 
 volumes:
   etcd0:

@@ -88,7 +88,7 @@ services:
       ETCD_PEER_KEY_FILE: /etc/etcd/etcd2-key.pem
       ETCD_LEADER_PRIORITY: ${ETCD2_LEADER_PRIORITY:-0}
 
-  # It waits until `admin add-learner etcd3` adds it to the cluster, and then joins.
+  # It waits until `etcd-admin add-learner etcd3` adds it to the cluster, and then joins.
   etcd3:
     extends: {file: common.yml, service: tls-waiting-member}
     hostname: etcd3
@@ -136,14 +136,11 @@ services:
     depends_on: {startup-check: {condition: service_healthy}}
 
   # Runs only on request, with the volumes of all members: `docker compose -f compose/tls-discovery.yml run --rm etcd-admin --help`.
-  etcd-admin: &admin
+  etcd-admin:
     extends: {file: common.yml, service: tls-admin}
     profiles: [admin]
     # A restored cluster gets the same token.
     environment: {ETCD_DISCOVERY: *token}
-
-  # The same service under its shorter name.
-  admin: *admin
 
   backup: {extends: {file: tls.yml, service: backup}, profiles: [backup]}
   confd: {extends: {file: tls.yml, service: confd}, profiles: [confd]}

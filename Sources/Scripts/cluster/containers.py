@@ -18,8 +18,7 @@ from topology import ROOT, Place, Topology
 
 # Of all files that these verbs know, beside those of the members. Another project of the same name may have more.
 SERVICES: tuple[str, ...] = (
-    "proxy", "admin", "etcd-admin", "backup", "certificates", "cluster-ready", "confd", "discovery", "dns", "grafana", "metad", "prometheus",
-    "startup-check")
+    "proxy", "etcd-admin", "backup", "certificates", "cluster-ready", "confd", "discovery", "dns", "grafana", "metad", "prometheus", "startup-check")
 VOLUMES: tuple[str, ...] = ("authority", "certificates", "confd", "discovery", "grafana", "prometheus")
 # A member that has failed at each start for so long is reported.
 FAILING_SECONDS_MAX: int = 15
@@ -60,7 +59,7 @@ class Containers:
         self._finish_handovers()
         file = pathlib.Path(snapshot).resolve()
         names, variables = ([f"./{file.name}"], {"ETCD_SNAPSHOT_FOLDER": str(file.parent)}) if snapshot else ([], {})
-        return self.compose("run", "--rm", "-T", *mounts, "admin", *arguments, *names, variables=variables, stdin=subprocess.DEVNULL, **options)
+        return self.compose("run", "--rm", "-T", *mounts, "etcd-admin", *arguments, *names, variables=variables, stdin=subprocess.DEVNULL, **options)
 
     def put_back(self, name: str, sources: dict[Place, pathlib.Path], **options: Any) -> subprocess.CompletedProcess:
         """Offers etcd-admin these data directories as what is kept under `name`, and has it put them back."""
@@ -136,7 +135,7 @@ class Containers:
         return output(["docker", "volume", "inspect", self.volume(place)]) is not None
 
     def is_blank(self, place: Place) -> bool:
-        """The service admin makes an empty volume for each member that has none."""
+        """The service etcd-admin makes an empty volume for each member that has none."""
         return not self.has_data(place) or self._owner(place) is None
 
     def _exists(self, place: Place) -> bool:
@@ -298,7 +297,7 @@ class Containers:
         run(["docker", "kill", "--signal", "KILL", self.container(place)], stdout=subprocess.DEVNULL)
 
     def _save_kept(self, place: Place) -> None:
-        """What `admin restore` has kept in the member's volume may be the only copy."""
+        """What `etcd-admin restore` has kept in the member's volume may be the only copy."""
         if not self._exists(place) and not self.has_image():
             return say(f"without the image {self.topology.image}, nothing that etcd-admin has kept is saved from {self.volume(place)}")
         self._create(place)

@@ -67,7 +67,7 @@ class CommandSequence:
         return f"{self.compose} {of_compose}" if uses_compose else f"{self.make} {of_make}"
 
     def admin(self, words):
-        return f"run --rm admin {words}" + ("" if self.is_whole else " --wait=8s")
+        return f"run --rm etcd-admin {words}" + ("" if self.is_whole else " --wait=8s")
 
     def type(self, command, ctrl_c=None):
         print("$", command, "^C" if ctrl_c else "", flush=True)
@@ -224,7 +224,7 @@ class CommandSequence:
         if self.saved is None and self.random.random() < 0.8:
             self.save()
             self.check()
-        command = self.either("run --rm admin restore backup.db", "restore FILE=backup.db")
+        command = self.either("run --rm etcd-admin restore backup.db", "restore FILE=backup.db")
         if self.saved is None:
             assert not self.succeeds(command, "there is no file")
             return

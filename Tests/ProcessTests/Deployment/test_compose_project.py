@@ -136,4 +136,4 @@ def test_make_up_starts_a_restored_member_that_docker_would_try_only_later(check
     checkout.do("make up && docker compose rm --stop --force etcd1 && docker volume rm etcd_etcd1 && docker compose up --detach etcd1")
     # The tenth pause is 51 seconds.
     until(lambda: int(checkout.do("docker inspect --format '{{.RestartCount}}' etcd-etcd1-1")) >= 10, checkout.logs, deadline=400, pause=2)
-    checkout.do("docker compose run --rm admin restore-member etcd1 && make up")
+    checkout.do("docker compose run --rm etcd-admin restore-member etcd1 && make up")

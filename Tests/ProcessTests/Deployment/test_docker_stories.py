@@ -190,7 +190,7 @@ def test_with_two_sites_every_client_knows_all_members_and_the_variables_reach_t
     variables = "ETCD_LEARNER_SERVES_CLIENTS=false ETCD_QUOTA_BACKEND_BYTES=7 ETCD_BIND_ADDRESS=0.0.0.0"
     services = json.loads(shell(f"{variables} docker compose -f compose/sites.yml --profile '*' config --format json"))["services"]
     members = [f"etcd{number}" for number in range(6)]
-    for name in ("proxy", "etcdctl", "admin", "backup", "confd", "metad"):
+    for name in ("proxy", "etcdctl", "etcd-admin", "backup", "confd", "metad"):
         assert ",".join(f"http://{member}:2379" for member in members) in json.dumps(services[name]), name
     for name in members:
         settings = services[name]["environment"]
@@ -210,7 +210,7 @@ def test_a_bare_docker_compose_gives_the_services_the_variables_of_the_env_file(
     bare, named = (json.loads(shell(f"docker compose {file} --profile '*' config --format json"))["services"] for file in files)
     assert {name: service["environment"] for name, service in bare.items() if "environment" in service} == {
         name: service["environment"] for name, service in named.items() if "environment" in service}
-    for service, name in (("admin", "ETCDCTL_USER"), ("backup", "AWS_REGION"), ("confd", "CONFD_PREFIX")):
+    for service, name in (("etcd-admin", "ETCDCTL_USER"), ("backup", "AWS_REGION"), ("confd", "CONFD_PREFIX")):
         assert bare[service]["environment"][name] == given.get(name, "")
 
 
@@ -227,15 +227,15 @@ def test_a_snapshot_is_restored_where_all_volumes_are_lost(engine, shell):
     compose("--profile backup up --detach backup")
     compose('--profile "*" down --volumes')
     assert engine.docker("ps", "--all", "--quiet") == ""
-    compose("run --rm admin restore nosuch.db", code=1)
-    assert "No member had data here" in compose("run --rm admin restore 'my backup.db'")
+    compose("run --rm etcd-admin restore nosuch.db", code=1)
+    assert "No member had data here" in compose("run --rm etcd-admin restore 'my backup.db'")
     compose("up --detach --wait")
     assert engine.do(paths.ETCDCTL, "--endpoints=127.0.0.2:2379", "get", "key") == "key\nsaved\n"
     # A member that is started on an empty volume is refused by the others, again and again, until it is restored.
     compose("rm --stop --force etcd2")
     engine.docker("volume", "rm", "etcd_etcd2")
     compose("up --detach")
-    compose("run --rm admin restore-member etcd2")
+    compose("run --rm etcd-admin restore-member etcd2")
     compose("up --detach --wait --force-recreate etcd2")
     assert compose("exec etcd2 etcdctl get key") == "key\nsaved\n"
 
@@ -249,4 +249,4 @@ def test_the_cluster_works_where_docker_passes_a_proxy_into_containers(engine, s
     shell(f"{compose} up --detach --wait")
     assert "HTTP_PROXY=http://127.0.0.1:9" in engine.docker("inspect", "etcd-etcd0-1")
     assert shell(f"{compose} exec etcd0 etcdctl --endpoints proxy:2379 put key value") == "OK\n"
-    assert "added to cluster" in shell(f"{compose} run --rm admin add-learner etcd3")
+    assert "added to cluster" in shell(f"{compose} run --rm etcd-admin add-learner etcd3")

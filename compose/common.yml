@@ -129,18 +129,9 @@ services:
       retries: 2
       start_period: 30s
 
-  proxy-after-members:
-    <<: *proxy
-    extends: {file: compatibility.yml, service: after-members}
-
-  proxy-after-discovery:
-    <<: *proxy
-    extends: {file: compatibility.yml, service: after-discovery}
-
   # Exits with the reason if the members cannot start. It gets their settings in order to find an invalid one.
   startup-check: &startup-check
     <<: *program
-    extends: {file: compatibility.yml, service: with-members}
     restart: "no"
     command:
       - /usr/local/bin/etcd-admin
@@ -160,7 +151,6 @@ services:
   # Healthy once the cluster accepts writes, so `up --wait` waits for that. The gateway routes the health check to a serving member.
   cluster-ready: &cluster-ready
     <<: *program
-    extends: {file: compatibility.yml, service: after-startup-check}
     command:
       - /usr/local/bin/etcd-proxy
       - gateway

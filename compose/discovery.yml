@@ -84,12 +84,27 @@ services:
 
   # The one address for clients.
   proxy:
-    extends: {file: common.yml, service: proxy-after-discovery}
+    extends: {file: common.yml, service: proxy}
     ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD_PORT:-2379}:2379"]
+    # The proxy also starts if a member fails.
+    depends_on:
+      discovery: {condition: service_started}
+      etcd0: &optional {condition: service_healthy, required: false}
+      etcd1: *optional
+      etcd2: *optional
+      etcd3: *optional
 
   # These two only report the state of the cluster: `up` fails if the members cannot start, and `up --wait` waits until a write works.
-  startup-check: {extends: {file: common.yml, service: startup-check}}
-  cluster-ready: {extends: {file: common.yml, service: cluster-ready}}
+  startup-check:
+    extends: {file: common.yml, service: startup-check}
+    # The check runs again whenever Compose recreates a member.
+    depends_on:
+      etcd0: &restart {condition: service_started, required: false, restart: true}
+      etcd1: *restart
+      etcd2: *restart
+  cluster-ready:
+    extends: {file: common.yml, service: cluster-ready}
+    depends_on: {startup-check: {condition: service_healthy}}
 
   # Runs only on request, with the volumes of all members: `docker compose -f compose/discovery.yml run --rm etcd-admin --help`.
   etcd-admin:

@@ -122,6 +122,11 @@ services:
   startup-check:
     extends: {file: common.yml, service: startup-check}
     environment: {ETCDCTL_ENDPOINTS: *members}
+    # The check runs again whenever Compose recreates a member.
+    depends_on:
+      etcd0: &restart {condition: service_started, required: false, restart: true}
+      etcd1: *restart
+      etcd2: *restart
   cluster-ready:
     extends: {file: common.yml, service: cluster-ready}
     command: [/usr/local/bin/etcd-proxy, gateway, "--listen-addr=127.0.0.1:2379", --retry-delay=1s, --endpoints, *members]

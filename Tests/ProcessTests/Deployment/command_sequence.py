@@ -261,8 +261,7 @@ class CommandSequence:
     def mistype_setting(self):
         name, value = self.random.choice(MISTAKES)
         self.checkout.set(**{name: value})
-        # Given with -f, discovery.yml has no dependencies, so that only --wait can fail.
-        command = self.either("up --detach" + " --wait" * (self.way == "discovery"), "up")
+        command = self.either("up --detach", "up")
         done = self.type(command)
         assert done.returncode != 0, done.stdout
         logs = "" if command.startswith("make") else f"{self.compose} logs"

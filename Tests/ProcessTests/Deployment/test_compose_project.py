@@ -3,12 +3,15 @@
 import contextlib
 import json
 import os
+import re
 import subprocess
 
 import pytest
 
 from etcdtest import paths, releases
+from etcdtest.topology import WAYS
 from etcdtest.waiting import throughout, until
+from test_docker_stories import section
 from user_checkout import Checkout
 
 only_long = pytest.mark.skipif(not os.environ.get("ALL_WAYS"), reason="it starts several clusters, so only `make test-long` runs it")
@@ -49,11 +52,19 @@ def test_an_application_gets_a_cluster_with_the_settings_of_the_file(checkout, t
         assert checkout.do(curl).startswith("404")
 
 
+@pytest.mark.parametrize("way", [*WAYS, "sites"])
+def test_up_waits_for_the_startup_check_with_every_file(checkout, way):
+    found = services(checkout, f"docker compose -p etcd -f compose/{way}.yml")
+    assert found["cluster-ready"]["depends_on"]["startup-check"]["condition"] == "service_healthy"
+    assert all(found["startup-check"]["depends_on"][name]["restart"] for name in ("etcd0", "etcd1", "etcd2"))
+
+
 @pytest.mark.parametrize("way", ["static", "discovery"])
-def test_a_file_by_itself_has_no_dependency_that_a_swarm_would_reject(checkout, way):
-    assert "depends_on" not in checkout.do(f"docker compose -f compose/{way}.yml config")
-    (checkout.folder / "app.yml").write_text(f"include: [compose/{way}.yml]\n")
-    assert "etcd0" in services(checkout, "docker compose -f app.yml")["proxy"]["depends_on"]
+def test_the_manuals_command_makes_a_file_that_a_swarm_accepts(checkout, way):
+    command = re.search(r"```sh\n(.*?)```", section("docs/reference/compose-details.md", "Swarm"), re.S)[1]
+    command = command.replace("static", way).replace("stack deploy --compose-file - etcd", "stack config --compose-file -")
+    assert "name: etcd_etcd0" in checkout.do(command)
+    assert "depends_on" in checkout.refused(command.replace(" -f compose/swarm.yml", ""))
 
 
 @pytest.mark.parametrize("compose", ["docker compose", "ETCD_MEMBER_IMAGE=other docker compose -f compose/tls.yml"])
@@ -70,6 +81,13 @@ def test_the_fourth_member_of_another_image_starts_only_when_asked_for(checkout)
     variables = services(checkout, "docker compose --profile learner")["etcd3"]["environment"]
     # Upstream etcd rejects an empty variable alongside its flag. Docker removes a variable without a value.
     assert variables["ETCD_FORCE_NEW_CLUSTER"] is None and variables["ETCD_WAL_DIR"] is None
+
+
+@pytest.mark.bounded(900)
+def test_up_fails_if_no_member_can_start_with_a_file_that_is_given(checkout):
+    checkout.set(ETCD_LOG_LEVEL="verbose")
+    assert "startup-check" in checkout.refused("docker compose -p etcd -f compose/discovery.yml up --detach").splitlines()[-1]
+    assert "ETCD_LOG_LEVEL" in checkout.do("docker logs etcd-startup-check-1")
 
 
 @pytest.mark.bounded(900)

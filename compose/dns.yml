@@ -34,7 +34,7 @@ services:
     image: etcd-dns:latest
     build: {context: .., dockerfile: docker/Dockerfile.dns}
     user: 65532:65532
-    # It needs a fixed address. A link-local one also works in a network that another file of this folder has made, with any subnet.
+    # It needs a fixed address. A link-local one works with any subnet that Docker chooses.
     networks: {default: {link_local_ips: [169.254.83.53]}}
     command:
       # It answers for this domain itself, and immediately.
@@ -134,7 +134,3 @@ volumes:
   etcd1:
   etcd2:
   etcd3:
-
-networks:
-  default:
-    ipam: {config: [{subnet: "${ETCD_SUBNET:-172.30.83}.0/24"}]}

@@ -33,7 +33,7 @@ services:
     image: etcd-dns:latest
     build: {context: .., dockerfile: docker/Dockerfile.dns}
     user: 65532:65532
-    # It needs a fixed address. A link-local one also works in a network that another file of this folder has made, with any subnet.
+    # It needs a fixed address. A link-local one works with any subnet that Docker chooses.
     networks: {default: {link_local_ips: [169.254.83.53]}}
     # Members with TLS have records of another name.
     command:
@@ -161,7 +161,3 @@ volumes:
   authority:
   backup:
   confd:
-
-networks:
-  default:
-    ipam: {config: [{subnet: "${ETCD_SUBNET:-172.30.83}.0/24"}]}

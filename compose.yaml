@@ -1,3 +1,8 @@
-# What a bare `docker compose up` starts in this folder: the static cluster. The other ways to start one are in the folder compose.
-name: ${ETCD_PROJECT:-etcd}
-include: [compose/static.yml]
+# What `docker compose up` starts in this clone: compose/static.yml, or another file with BOOTSTRAP=discovery or BOOTSTRAP=dns.
+include:
+  - compose/${BOOTSTRAP:-static}.yml
+  - compose/project${ETCD_PROJECT:+-named}.yml
+---
+# The project is named after this folder, unless ETCD_PROJECT has a value. Compose falls back to the folder only if the file's first
+# document has no name. compose/static.yml explains the tag.
+name: !reset ${ETCD_PROJECT:-}

@@ -1,8 +1,8 @@
 # Verified backups of the cluster that another file of this folder starts. That file includes this one:
 #
-#   docker compose -f compose/static.yml --profile backup up --detach
-#   docker compose -f compose/static.yml exec backup etcd-backup list
-#   docker compose -f compose/static.yml run --rm -T backup etcd-backup fetch --at 2026-12-21T10:00 - > restore.db
+#   docker compose --profile backup up --detach
+#   docker compose exec backup etcd-backup list
+#   docker compose run --rm -T backup etcd-backup fetch --at 2026-12-21T10:00 - > restore.db
 #
 # `make down` stops this service too, and keeps the backups. `docker compose … down` leaves it running without `--profile backup` or
 # `--profile "*"`; with either and `--volumes`, it deletes all backups.
@@ -13,7 +13,7 @@
 #
 # ETCD_BACKUP_CONTINUOUS=true records all changes too. ETCD_BACKUP_ENCRYPT_TO=age1… encrypts; the service never gets the private key:
 #
-#   docker compose -f compose/static.yml run --rm -T backup etcd-backup fetch --identity - - < key.txt > restore.db
+#   docker compose run --rm -T backup etcd-backup fetch --identity - - < key.txt > restore.db
 services:
   backup:
     extends: {file: common.yml, service: program}

@@ -10,7 +10,7 @@ x-environment: &environment
   # Docker passes the proxies of ~/.docker/config.json into all containers. The services reach each other without them.
   NO_PROXY: etcd0,etcd1,etcd2,etcd3,etcd4,etcd5,proxy,discovery,metad,.etcd.test,${NO_PROXY:-}
   # The programs print this at the start of the commands that they suggest.
-  ETCDCOMPOSE_COMMAND: docker compose -p ${COMPOSE_PROJECT_NAME:-etcd}
+  ETCDCOMPOSE_COMMAND: docker compose -p ${COMPOSE_PROJECT_NAME}
 
 # A browser on this machine reaches the ports too, so web pages and public host names are rejected unless ETCD_CORS and ETCD_HOSTS list them.
 # The star is for images that know only etcd's meaning of the list.
@@ -115,7 +115,7 @@ services:
         etcd is ready.
           Address:  http://${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD_PORT:-2379}, and http://proxy:2379 in containers
           Console:  http://${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD_PORT:-2379}/ui
-          Try:      docker compose -p ${COMPOSE_PROJECT_NAME:-etcd} exec etcd0 etcdctl put hello world
+          Try:      docker compose -p ${COMPOSE_PROJECT_NAME} exec etcd0 etcdctl put hello world
       # A check waits, so that Docker notices immediately when members come back.
       ETCD_HEALTHCHECK_WAIT: 20s
     # A service that stores nothing gets a tmpfs, or the image would give it a volume.
@@ -263,7 +263,7 @@ services:
         etcd is ready.
           Address:  https://${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD_PORT:-2379}, and https://proxy:2379 in containers
           Console:  etcdctl ui, with the client certificate that compose/tls.yml describes
-          Try:      docker compose -p ${COMPOSE_PROJECT_NAME:-etcd-tls} exec etcd0 etcdctl put hello world
+          Try:      docker compose -p ${COMPOSE_PROJECT_NAME} exec etcd0 etcdctl put hello world
     volumes: ["certificates:/etc/etcd:ro"]
     healthcheck:
       <<: *proxy-healthcheck

@@ -1,8 +1,8 @@
 # Configuration files that follow the keys of the cluster that another file of this folder starts. That file includes this one:
 #
-#   docker compose -f compose/static.yml --profile confd up --detach
-#   docker compose -f compose/static.yml exec etcd0 etcdctl put /services/web/1 10.0.0.7:8080
-#   docker compose -f compose/static.yml cp confd:/var/lib/confd/web.conf .
+#   docker compose --profile confd up --detach
+#   docker compose exec etcd0 etcdctl put /services/web/1 10.0.0.7:8080
+#   docker compose cp confd:/var/lib/confd/web.conf .
 #
 # That is the example in Configs/confd, which writes to a volume. For your own files, give absolute paths:
 #

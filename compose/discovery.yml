@@ -1,16 +1,20 @@
 # A cluster of three members that do not know each other's addresses, behind one port. They find each other through the service "discovery":
 #
-#   docker compose -f compose/discovery.yml up --detach
+#   BOOTSTRAP=discovery docker compose up --detach
 #
 # Its token "etcd-swift" is for a cluster of three. A member that has data does not need the service any more, so this file can also start it
 # elsewhere. docs/guide/compose.md describes the fourth member and the other tasks. A member without data that is to join by
 # ETCD_INITIAL_CLUSTER needs ETCD_DISCOVERY= (empty).
-name: ${ETCD_PROJECT:-etcd}
+
+# static.yml explains this.
+name: !reset >-
+  ${ETCD_PROJECT:?with -f, add ETCD_PROJECT=NAME to both .env and compose/.env.
+  NAME is the clone's folder for a new cluster, or etcd if your data is in the volume etcd_etcd0}
 include: [monitoring.yml, backup.yml, confd.yml, metad.yml]
 
 # The programs print this at the start of the commands that they suggest.
 x-advice: &advice
-  ETCDCOMPOSE_COMMAND: docker compose -p ${COMPOSE_PROJECT_NAME:-etcd} -f compose/discovery.yml
+  ETCDCOMPOSE_COMMAND: docker compose -p ${COMPOSE_PROJECT_NAME} -f compose/discovery.yml
 
 # Only a member without data reads the bootstrap settings.
 x-bootstrap: &bootstrap
@@ -106,7 +110,7 @@ services:
     extends: {file: common.yml, service: cluster-ready}
     depends_on: {startup-check: {condition: service_healthy}}
 
-  # Runs only on request, with the volumes of all members: `docker compose -f compose/discovery.yml run --rm etcd-admin --help`.
+  # Runs only on request, with the volumes of all members: `BOOTSTRAP=discovery docker compose run --rm etcd-admin --help`.
   etcd-admin:
     extends: {file: common.yml, service: etcd-admin}
     profiles: [admin]

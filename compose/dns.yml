@@ -1,18 +1,22 @@
 # A cluster of three members that find each other by the DNS records of the domain etcd.test, behind one port:
 #
-#   docker compose -f compose/dns.yml up --detach
+#   BOOTSTRAP=dns docker compose up --detach
 #
 # The service "dns" has the records. Docker resolves the members' names by itself, and passes on to that server what it does not know.
 # docs/guide/compose.md describes the fourth member and the other tasks. A member without data that is to join by ETCD_INITIAL_CLUSTER needs
 # ETCD_DISCOVERY_SRV= (empty).
 #
 # `docker stack deploy` gives no container a fixed address, which the DNS server needs: use static.yml or discovery.yml there.
-name: ${ETCD_PROJECT:-etcd}
+
+# static.yml explains this.
+name: !reset >-
+  ${ETCD_PROJECT:?with -f, add ETCD_PROJECT=NAME to both .env and compose/.env.
+  NAME is the clone's folder for a new cluster, or etcd if your data is in the volume etcd_etcd0}
 include: [monitoring.yml, backup.yml, confd.yml, metad.yml]
 
 # The programs print this at the start of the commands that they suggest.
 x-advice: &advice
-  ETCDCOMPOSE_COMMAND: docker compose -p ${COMPOSE_PROJECT_NAME:-etcd} -f compose/dns.yml
+  ETCDCOMPOSE_COMMAND: docker compose -p ${COMPOSE_PROJECT_NAME} -f compose/dns.yml
 
 # Only a member without data reads the bootstrap settings.
 x-bootstrap: &bootstrap
@@ -124,7 +128,7 @@ services:
     extends: {file: common.yml, service: cluster-ready}
     depends_on: {startup-check: {condition: service_healthy}}
 
-  # Runs only on request, with the volumes of all members: `docker compose -f compose/dns.yml run --rm etcd-admin --help`.
+  # Runs only on request, with the volumes of all members: `BOOTSTRAP=dns docker compose run --rm etcd-admin --help`.
   etcd-admin:
     extends: {file: common.yml, service: etcd-admin}
     profiles: [admin]

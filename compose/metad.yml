@@ -1,7 +1,7 @@
 # The metadata service, for the cluster that another file of this folder starts. That file includes this one:
 #
-#   docker compose -f compose/static.yml --profile metad up --detach
-#   docker compose -f compose/static.yml exec etcd0 etcdctl put /metad/nodes/1/zone a
+#   docker compose --profile metad up --detach
+#   docker compose exec etcd0 etcdctl put /metad/nodes/1/zone a
 #   curl http://127.0.0.1:9611/v1/data
 #
 # Containers of the project's network ask http://metad:8080/self, and are known by their address there.

@@ -1,7 +1,7 @@
 # Prometheus with our alert rules, and Grafana with our dashboard as its first page, for the cluster that another file of this folder starts.
 # That file includes this one:
 #
-#   docker compose -f compose/static.yml --profile monitoring up --detach
+#   docker compose --profile monitoring up --detach
 #
 # Then open http://localhost:3000. No login is needed to look; the password of "admin" is GRAFANA_PASSWORD, at first "admin". Both images come from
 # Docker Hub. The members (ETCD_LISTEN_METRICS_URLS) and the proxy (--metrics-addr) serve their metrics at port 2381 for it, without TLS.

@@ -7,7 +7,11 @@
 # docs/reference/sites.md tells how a site is lost, the other takes over, and the first rejoins. The members' data says who votes, so
 # this file stays as it is.
 # The cluster has its own project, since its members are not those of static.yml.
-name: ${ETCD_PROJECT:-etcd}-sites
+
+# static.yml explains this.
+name: !reset >-
+  ${ETCD_PROJECT:?with -f, add ETCD_PROJECT=NAME to both .env and compose/.env.
+  NAME is the clone's folder for a new cluster, or etcd if your data is in the volume etcd-sites_etcd0}-sites
 include: [monitoring.yml]
 
 # Either site may be the one that is left, so every client gets all members.
@@ -15,7 +19,7 @@ x-members: &members http://etcd0:2379,http://etcd1:2379,http://etcd2:2379,http:/
 
 x-serving: &serving
   # The programs print this at the start of the commands that they suggest.
-  ETCDCOMPOSE_COMMAND: &compose docker compose -p ${COMPOSE_PROJECT_NAME:-etcd-sites} -f compose/sites.yml
+  ETCDCOMPOSE_COMMAND: &compose docker compose -p ${COMPOSE_PROJECT_NAME} -f compose/sites.yml
   ETCD_LEARNER_SERVES_CLIENTS: ${ETCD_LEARNER_SERVES_CLIENTS:-true}
 
 x-east: &east

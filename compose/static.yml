@@ -5,7 +5,12 @@
 #
 # The console is at http://127.0.0.1:2379/ui. The variables come from compose/.env or the shell, and common.yml has the settings that all members
 # share. For a short file that you can copy into your own project, see the folder examples. The manual is docs/guide/compose.md.
-name: ${ETCD_PROJECT:-etcd}
+
+# With -f, Compose would name the project "compose" in every clone, so the name is required. Compose reads it before it applies the tag. The tag then
+# drops it, so that -p and `include` work without ETCD_PROJECT.
+name: !reset >-
+  ${ETCD_PROJECT:?with -f, add ETCD_PROJECT=NAME to both .env and compose/.env.
+  NAME is the clone's folder for a new cluster, or etcd if your data is in the volume etcd_etcd0}
 include: [monitoring.yml, backup.yml, confd.yml, metad.yml]
 
 # Only a member without data reads the bootstrap settings.

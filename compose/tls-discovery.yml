@@ -4,12 +4,16 @@
 #
 # The token decides which members found the cluster. So the service has a certificate too: nobody else can take its place, or read the token on the
 # way. It asks for none, because founders show theirs to each other. discovery.yml describes the token, and tls.yml the rest.
-name: ${ETCD_PROJECT:-etcd}-tls
+
+# static.yml explains this.
+name: !reset >-
+  ${ETCD_PROJECT:?with -f, add ETCD_PROJECT=NAME to both .env and compose/.env.
+  NAME is the clone's folder for a new cluster, or etcd if your data is in the volume etcd-tls_etcd0}-tls
 include: [monitoring.yml]
 
 # The programs print this at the start of the commands that they suggest.
 x-advice: &advice
-  ETCDCOMPOSE_COMMAND: docker compose -p ${COMPOSE_PROJECT_NAME:-etcd-tls} -f compose/tls-discovery.yml
+  ETCDCOMPOSE_COMMAND: docker compose -p ${COMPOSE_PROJECT_NAME} -f compose/tls-discovery.yml
 
 # Only a member without data reads the bootstrap settings.
 x-bootstrap: &bootstrap

@@ -3,12 +3,16 @@
 #   docker compose -f compose/tls-dns.yml up --detach
 #
 # dns.yml describes the service "dns", and tls.yml the rest.
-name: ${ETCD_PROJECT:-etcd}-tls
+
+# static.yml explains this.
+name: !reset >-
+  ${ETCD_PROJECT:?with -f, add ETCD_PROJECT=NAME to both .env and compose/.env.
+  NAME is the clone's folder for a new cluster, or etcd if your data is in the volume etcd-tls_etcd0}-tls
 include: [monitoring.yml]
 
 # The programs print this at the start of the commands that they suggest.
 x-advice: &advice
-  ETCDCOMPOSE_COMMAND: docker compose -p ${COMPOSE_PROJECT_NAME:-etcd-tls} -f compose/tls-dns.yml
+  ETCDCOMPOSE_COMMAND: docker compose -p ${COMPOSE_PROJECT_NAME} -f compose/tls-dns.yml
 
 # Only a member without data reads the bootstrap settings.
 x-bootstrap: &bootstrap

@@ -20,12 +20,16 @@
 # project, so each of them can start a cluster that has data. The clusters without TLS keep theirs apart, since their members have other addresses.
 #
 # These files are not for `docker stack deploy`, which can't wait for the service "certificates". In a swarm, give the members their files as secrets.
-name: ${ETCD_PROJECT:-etcd}-tls
+
+# static.yml explains this.
+name: !reset >-
+  ${ETCD_PROJECT:?with -f, add ETCD_PROJECT=NAME to both .env and compose/.env.
+  NAME is the clone's folder for a new cluster, or etcd if your data is in the volume etcd-tls_etcd0}-tls
 include: [monitoring.yml]
 
 # The programs print this at the start of the commands that they suggest.
 x-advice: &advice
-  ETCDCOMPOSE_COMMAND: docker compose -p ${COMPOSE_PROJECT_NAME:-etcd-tls} -f compose/tls.yml
+  ETCDCOMPOSE_COMMAND: docker compose -p ${COMPOSE_PROJECT_NAME} -f compose/tls.yml
 
 # Only a member without data reads the bootstrap settings.
 x-bootstrap: &bootstrap

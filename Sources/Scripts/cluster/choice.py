@@ -7,11 +7,11 @@ import sys
 
 from building import given_programs
 from containers import has_engine
-from ownership import Project
+from ownership import Project, member_volumes
 from past import Past
 from running_cluster import Cluster
-from settings import FILE, ROOT_FILE, read
-from topology import WAYS, Topology, choose
+from settings import ROOT_FILE, read
+from topology import WAYS, Topology, choose, project_name
 
 
 def find(values: dict[str, str], is_any: bool) -> Cluster:
@@ -28,7 +28,8 @@ def find(values: dict[str, str], is_any: bool) -> Cluster:
         sys.exit(str(problem))
     if not local:
         topology = dataclasses.replace(topology, host=_published_host(values))
-        _warn_of_two_names()
+    if not local and not is_any:
+        _check_name(values, topology)
     directory.mkdir(parents=True, exist_ok=True)
     if started:
         past.found("docker", started)
@@ -42,9 +43,7 @@ def _way_of_containers(values: dict[str, str]) -> str:
     if not founders:
         return ""
     # What runs counts before what is stopped, and that before what could not start.
-    way = min(founders, key=lambda one: (one.status != "running", one.status == "created")).file.stem
-    # A bare `docker compose up` reads compose.yaml, which includes that file.
-    return "static" if way == "compose" else way
+    return min(founders, key=lambda one: (one.status != "running", one.status == "created")).way
 
 
 def _way_of_volumes(values: dict[str, str], founded: str) -> str:
@@ -60,11 +59,22 @@ def _published_host(values: dict[str, str]) -> str:
     return {"0.0.0.0": "127.0.0.1", "[::]": "[::1]"}.get(address, address)
 
 
-def _warn_of_two_names() -> None:
-    ours, bare = (os.environ.get("ETCD_PROJECT") or read(file, os.environ).get("ETCD_PROJECT") or "etcd" for file in (FILE, ROOT_FILE))
-    if ours != bare:
-        print(f"ETCD_PROJECT is {ours} in compose/.env, but a bare `docker compose` here takes {bare}: set it in .env and compose/.env alike",
-              file=sys.stderr)
+def _check_name(values: dict[str, str], topology: Topology) -> None:
+    """Ends the program unless the project is the one that the user means, and the one that a plain `docker compose` addresses."""
+    ours = project_name(values, has_tls=False)
+    plain = project_name(read(ROOT_FILE, os.environ) | {name: value for name, value in os.environ.items() if value}, has_tls=False)
+    if not ours:
+        sys.exit("Compose cannot name a project without a Latin letter or a digit: add ETCD_PROJECT=NAME to both .env and compose/.env")
+    if ours != plain:
+        sys.exit(f"compose/.env names the project {ours}, but a plain `docker compose` here takes {plain}: put the same line into .env")
+    if values.get("ETCD_PROJECT") or values.get("COMPOSE_PROJECT_NAME"):
+        return
+    # Stored data must not seem lost: the volumes of these projects may be this clone's, from before projects were named after the folder.
+    volumes = member_volumes()
+    other = next((name for name in ("etcd", "etcd-tls") if name in volumes), None)
+    if other and ours != "etcd" and topology.project not in volumes:
+        sys.exit(f"the volume {volumes[other]} holds a cluster's data, but this clone's project is {topology.project}, so nothing was done. "
+                 f"To use that cluster, add ETCD_PROJECT=etcd to both .env and compose/.env. For a separate cluster, add ETCD_PROJECT={ours}")
 
 
 def is_local(asked: str, begun: str) -> bool:

@@ -45,12 +45,11 @@ class Containers:
 
     def compose(self, *arguments: str, quiet=False, variables=None, also=(), **options) -> subprocess.CompletedProcess:
         """`variables` are set for this command alone, which reads the files `also` too."""
-        words = [*(word for file in (self.topology.compose, *also) for word in ("-f", file)), *arguments]
+        words = ["-p", self.topology.project, *(word for file in (self.topology.compose, *also) for word in ("-f", file)), *arguments]
         variables = variables or {}
         if not quiet:
             show([*(f"{name}={value}" for name, value in variables.items()), "docker", "compose", *words])
         environment = os.environ | {"ETCD_RUN": str(self.directory.parent), "PWD": str(ROOT)} | variables
-        environment["COMPOSE_PROJECT_NAME"] = self.topology.project
         environment["COMPOSE_REMOVE_ORPHANS"] = "false"
         return quietly(["docker", "compose", *words], env=environment, **({"check": not quiet} | options))
 
@@ -173,7 +172,7 @@ class Containers:
         for one in project.foreign:
             if one.service in self._services or not set(one.volumes).isdisjoint(map(self.volume, self.topology.places)):
                 sys.exit(f"the container {one.name} is from {one.file}, whose project is called {name} too, so nothing was done. "
-                         "Give this one another name: export ETCD_PROJECT=NAME")
+                         "Give this one another name: add ETCD_PROJECT=NAME to both .env and compose/.env")
         has_no_trace = not project.ours and not any(past.founding)
         if project.other_clone:
             past.note_shared()

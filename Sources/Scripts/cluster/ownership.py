@@ -1,8 +1,9 @@
-"""Whose the containers of a Compose project are. Its name does not tell: every clone has the same, and so has any folder that is called etcd."""
+"""Whose the containers of a Compose project are. Its name does not tell: folders of the same name have the same project."""
 
 import dataclasses
 import json
 import pathlib
+import re
 
 from console import output, quietly
 from topology import DOMAIN, ROOT
@@ -21,6 +22,16 @@ class Container:
     volumes: tuple[str, ...]
     # By its settings, it is a service of compose/common.yml.
     has_our_settings: bool
+    # How the commands begin that its programs suggest. A member's command names the cluster file, unless that is static.yml.
+    command: str
+
+    @property
+    def way(self) -> str:
+        """The name of a member's cluster file, without its ending. compose.yaml only includes that file."""
+        if self.file.stem != "compose":
+            return self.file.stem
+        included = re.search(r" -f compose/(\S+)\.yml", self.command)
+        return included[1] if included else "static"
 
     @property
     def clone(self) -> pathlib.Path | None:
@@ -44,6 +55,12 @@ class Project:
         return next((one.clone for one in self.ours if one.service == "etcd0" and one.clone != ROOT), None)
 
 
+def member_volumes() -> dict[str, str]:
+    """The name of one member's volume, for each project that has any."""
+    names = (output(["docker", "volume", "ls", "--quiet"]) or "").split()
+    return {name.rpartition("_")[0]: name for name in sorted(names, reverse=True) if re.search(r"_etcd\d$", name)}
+
+
 def _inspect(ids: list[str]) -> list[Container]:
     # It fails if one of them has gone meanwhile, and describes the others.
     done = quietly(["docker", "container", "inspect", *ids], capture_output=True)
@@ -54,5 +71,6 @@ def _inspect(ids: list[str]) -> list[Container]:
             file=pathlib.Path(one["Config"]["Labels"].get(f"{LABEL}.project.config_files", "/").split(",")[0]),
             status=one["State"]["Status"],
             volumes=tuple(mount.get("Name", "") for mount in one["Mounts"]),
-            has_our_settings=any(line.startswith("NO_PROXY=") and DOMAIN in line for line in one["Config"]["Env"] or []))
+            has_our_settings=any(line.startswith("NO_PROXY=") and DOMAIN in line for line in one["Config"]["Env"] or []),
+            command=dict(line.partition("=")[::2] for line in one["Config"]["Env"] or []).get("ETCDCOMPOSE_COMMAND", ""))
         for one in json.loads(done.stdout or "[]")]

@@ -4,7 +4,9 @@ The verbs take a topology as their argument, and the tests ask it where the memb
 """
 
 import dataclasses
+import os
 import pathlib
+import re
 from collections.abc import Iterable, Mapping
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
@@ -131,6 +133,17 @@ def port(settings: Mapping[str, str], variable: str, default: int) -> int:
     return int(value)
 
 
+def project_name(settings: Mapping[str, str], has_tls: bool) -> str:
+    """The name that Compose gives the project in this clone. Empty if no character of the name is allowed."""
+    if given := settings.get("COMPOSE_PROJECT_NAME"):
+        return given
+    # Compose takes the folder's name as the shell shows it, which may be the name of a link.
+    shown = settings.get("PWD", "")
+    folder = pathlib.Path(shown) if os.path.isabs(shown) and os.path.realpath(shown) == str(ROOT) else ROOT
+    name = re.sub(r"[^a-z0-9_-]", "", (settings.get("ETCD_PROJECT") or folder.name).lower()).lstrip("_-")
+    return f"{name}-tls" if name and has_tls else name
+
+
 def choose(settings: Mapping[str, str]) -> Topology:
     """Three members that find each other as BOOTSTRAP says, with certificates if TLS is 1, and a fourth that joins later."""
     bootstrap, tls = settings.get("BOOTSTRAP") or "static", settings.get("TLS") or ""
@@ -146,8 +159,6 @@ def choose(settings: Mapping[str, str]) -> Topology:
         peer_port = port(settings, f"ETCD{number}_PEER_PORT", client_port + 1)
         return Place(f"etcd{number}", client_port, peer_port, number < 3, "https" if tls else "http")
 
-    # As in Compose, its own variable overrules the name in the files.
-    project = settings.get("COMPOSE_PROJECT_NAME") or (settings.get("ETCD_PROJECT") or "etcd") + ("-tls" if tls else "")
     return Topology(
-        way, project, settings.get("ETCD_IMAGE") or "etcd-swift:latest", tuple(map(place, range(4))),
+        way, project_name(settings, bool(tls)), settings.get("ETCD_IMAGE") or "etcd-swift:latest", tuple(map(place, range(4))),
         port(settings, "ETCD_PORT", 2379), port(settings, "DISCOVERY_PORT", 8087))

@@ -32,6 +32,10 @@ class CommandSequence:
         self.is_whole = False
         self.operations_max = None
         self.has_backup_service = False
+        # Only the files with TLS need -f, and therefore a name.
+        self.project = f"{checkout.folder.name}-tls" if self.has_tls else checkout.folder.name
+        if self.has_tls:
+            checkout.name_project(checkout.folder.name)
         if has_password:
             checkout.set(ETCD_ROOT_PASSWORD=PASSWORD, ETCD_BCRYPT_COST=4)
 
@@ -56,7 +60,7 @@ class CommandSequence:
 
     @property
     def compose(self):
-        return "docker compose" if self.way == "static" else f"docker compose -f compose/{self.way}.yml"
+        return f"docker compose -f compose/{self.way}.yml" if self.has_tls else f"BOOTSTRAP={self.way} docker compose"
 
     @property
     def make(self):
@@ -130,7 +134,7 @@ class CommandSequence:
 
     def check_backups(self):
         """A backup service that runs either saves the newest revision, or is unhealthy because it lacks the password."""
-        container = f"etcd{'-tls' * self.has_tls}-backup-1"
+        container = f"{self.project}-backup-1"
         if not self.has_backup_service or container not in self.running():
             return
         revision = json.loads(self.ask("get key -w json")[0])["header"]["revision"]
@@ -152,7 +156,7 @@ class CommandSequence:
     def up(self, command=None):
         self.succeeds(command or self.either("up --detach --wait", "up"))
         if self.has_tls and self.checkout.engine:
-            self.checkout.do("docker cp etcd-tls-etcd0-1:/etc/etcd/. certificates")
+            self.checkout.do(f"docker cp {self.project}-etcd0-1:/etc/etcd/. certificates")
         self.is_whole = True
         self.check()
         self.check_settings()

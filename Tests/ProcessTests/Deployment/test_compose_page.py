@@ -27,16 +27,16 @@ class Reader:
         return until(lambda: [self.standard_output(f"docker compose exec {service} etcdctl {words}")], self.checkout.logs, pause=0.5)[0]
 
     def await_health(self, service, wanted):
-        command = f"docker inspect --format '{{{{.State.Health.Status}}}}' etcd-{service}-1"
+        command = f"docker inspect --format '{{{{.State.Health.Status}}}}' clone-{service}-1"
         until(lambda: self.checkout.do(command).strip() == wanted, self.checkout.logs, pause=1)
 
     def lose_volume(self, service):
-        self.checkout.do(f"docker compose rm --stop --force {service} && docker volume rm etcd_{service}")
+        self.checkout.do(f"docker compose rm --stop --force {service} && docker volume rm clone_{service}")
 
 
 @pytest.fixture
 def reader(engine, tmp_path):
-    with contextlib.closing(Checkout(tmp_path, engine)) as checkout:
+    with contextlib.closing(Checkout(tmp_path / "clone", engine)) as checkout:
         checkout.set(ETCD_BCRYPT_COST=4)
         checkout.environment |= {"ETCDCTL_COMMAND_TIMEOUT": "60s", "ETCDCTL_DIAL_TIMEOUT": "60s"}
         yield Reader(checkout)
@@ -60,7 +60,7 @@ def test_the_common_tasks_and_a_lost_password(reader):
     reader.checkout.do("docker compose stop etcd1 etcd2")
     report = reader.checkout.refused("docker compose exec etcd0 etcdctl doctor --observe 1s")
     commands = re.findall(r"(?m)^ +(docker compose .*)", report)
-    assert commands == ["docker compose -p etcd start", "docker compose -p etcd exec etcd0 etcdctl cluster status"], report
+    assert commands == ["docker compose -p clone start", "docker compose -p clone exec etcd0 etcdctl cluster status"], report
     reader.checkout.do(commands[0])
     assert reader.etcdctl("get hello") == "hello\nworld\n"
 
@@ -73,7 +73,7 @@ def test_a_full_quota_a_lost_volume_and_a_lost_majority(reader):
     until(lambda: "space exceeded" in checkout.run("printf %400000s | etcdctl put large").stdout, checkout.logs)
     checkout.do("docker compose up --detach --force-recreate --no-deps proxy cluster-ready")
     assert "cluster-ready" in checkout.refused("docker compose up --detach --wait").splitlines()[-1]
-    notice = until(lambda: checkout.do("docker logs etcd-proxy-1 2>/dev/null"), checkout.logs)
+    notice = until(lambda: checkout.do("docker logs clone-proxy-1 2>/dev/null"), checkout.logs)
     assert "NOSPACE" in notice and "is ready" not in notice
     report = checkout.refused(notice.partition("the fix:")[2].strip() + " --observe 1s")
     first_command = next(line for line in report.splitlines() if line.strip().startswith("docker compose"))
@@ -83,7 +83,7 @@ def test_a_full_quota_a_lost_volume_and_a_lost_majority(reader):
 
     reader.lose_volume("etcd1")
     checkout.do("docker compose up --detach")
-    advice = "docker compose -p etcd run --rm etcd-admin restore-member etcd1"
+    advice = "docker compose -p clone run --rm etcd-admin restore-member etcd1"
     until(lambda: advice in checkout.do("docker compose logs etcd1"), checkout.logs, pause=1)
     reader.follow(RECOVERY, "Replace a member with Compose on one machine")
     assert reader.etcdctl("get hello", "etcd1") == "hello\nworld\n"
@@ -99,6 +99,6 @@ def test_a_full_quota_a_lost_volume_and_a_lost_majority(reader):
 def test_the_data_moves_to_a_cluster_with_tls_that_an_application_reaches(reader):
     reader.follow(COMPOSE, "Start and stop", "Get etcdctl on the host")
     try:
-        reader.follow(COMPOSE, "Move your data to a cluster with TLS", "Connect an application with TLS")
+        reader.follow(COMPOSE, "The project's name", "Move your data to a cluster with TLS", "Connect an application with TLS")
     finally:
         reader.checkout.run("docker compose -f compose/tls.yml down --volumes")

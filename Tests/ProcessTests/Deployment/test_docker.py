@@ -44,6 +44,7 @@ class ComposeCluster(story.Cluster):
         self.engine = engine
         self.directory = directory
         self.environment = dict(zip(("BOOTSTRAP", "TLS"), WAYS[way])) | {"ETCD_RUN": str(directory), "ETCD_DIST": str(paths.OURS.parent)}
+        self.environment["ETCD_PROJECT"] = "etcd"
         self.topology = choose(settings(self.environment))
         if self.topology.scheme == "https":
             certificates = directory / "cluster/certificates"
@@ -238,7 +239,8 @@ def test_confd_and_metad_follow_the_keys(engine, cluster, tmp_path):
 
 @pytest.mark.parametrize("way", [*WAYS, "sites"])
 def test_metads_manage_port_is_published_on_loopback_only(engine, way):
-    text = engine.do("docker", "compose", "-f", f"compose/{way}.yml", "--profile", "metad", "config", "--format", "json", ETCD_BIND_ADDRESS="0.0.0.0")
+    words = ["-p", "etcd", "-f", f"compose/{way}.yml", "--profile", "metad", "config", "--format", "json"]
+    text = engine.do("docker", "compose", *words, ETCD_BIND_ADDRESS="0.0.0.0")
     assert {port["target"]: port["host_ip"] for port in json.loads(text)["services"]["metad"]["ports"]} == {8080: "0.0.0.0", 9611: "127.0.0.1"}
 
 

@@ -12,6 +12,7 @@ from etcdtest import paths
 from etcdtest.topology import WAYS
 from etcdtest.waiting import until
 
+PROJECT = "myetcd2"
 RESTORE_ALL = """
     $ docker compose run --rm etcd-admin restore backup.db
     Restored etcd0, etcd1, etcd2, etcd3 (as a learner) from backup.db
@@ -22,21 +23,25 @@ RESTORE_ALL = """
 
 
 @pytest.fixture
-def shell(engine, tmp_path):
-    """Types a command in a copy of the files that Compose reads. It has neither make nor a program of ours."""
-    shutil.copy(paths.ROOT / "compose.yaml", tmp_path)
-    for folder in ("compose", "Configs"):
-        shutil.copytree(paths.ROOT / folder, tmp_path / folder)
+def clone(tmp_path):
+    """A copy of the files that Compose reads, in a folder whose name Compose has to change to PROJECT."""
+    folder = tmp_path / "My etcd.2"
+    for name in ("compose", "Configs"):
+        shutil.copytree(paths.ROOT / name, folder / name)
+    shutil.copy(paths.ROOT / "compose.yaml", folder)
+    return folder
 
+
+@pytest.fixture
+def shell(engine, clone):
+    """Types a command in the clone. It has neither make nor a program of ours."""
     def typed(command, code=0):
-        done = engine.run("sh", "-c", f"cd {tmp_path} && {command}", timeout=300)
+        done = engine.run("sh", "-c", f'cd "$0" && {command}', clone, timeout=300)
         assert done.returncode == code, f"{command}\n{done.stdout}\n{done.stderr}\n{logs(engine)}"
         return done.stdout
 
     yield typed
-    for project in ("etcd", "etcd-tls", "etcd-sites"):
-        engine.run("docker", "compose", "--project-name", project, "down", "--volumes", "--timeout=1")
-    engine.run("docker", "volume", "prune", "--force")
+    engine.empty()
 
 
 def logs(engine):
@@ -93,7 +98,10 @@ def test_the_manuals_single_containers(engine, shell):
 @pytest.mark.bounded(900)
 @pytest.mark.parametrize("way", WAYS if os.environ.get("ALL_WAYS") else ["static"])
 def test_the_readmes_stories(engine, shell, way):
-    compose = "docker compose" if way == "static" else f"docker compose -f compose/{way}.yml"
+    compose = "docker compose" if way == "static" else f"BOOTSTRAP={way} docker compose"
+    if WAYS[way][1]:
+        follow(shell, "docs/guide/compose.md", "The project's name")
+        compose = f"docker compose -f compose/{way}.yml"
     commands = stories()
     for word in ("up", "add-learner", "promote", "save", "restore-member", "restore", "down"):
         assert any(word in command.split() for command, _ in commands), f"the README has no {word}"
@@ -103,7 +111,7 @@ def test_the_readmes_stories(engine, shell, way):
             until(lambda: all_four_agree(engine, shell, compose), "all four members agree", pause=1)
             if way == "static":
                 follow(shell, "docs/reference/compose-details.md", "confd and metad")
-                shell("docker compose rm --stop --force confd metad && docker volume rm etcd_confd")
+                shell(f"docker compose rm --stop --force confd metad && docker volume rm {PROJECT}_confd")
         printed = shell(command.replace("docker compose", compose))
         assert re.fullmatch(pattern, printed), f"{command}\n{printed}"
     assert engine.docker("ps", "--all", "--quiet") == "" and engine.docker("volume", "ls", "--quiet") == ""
@@ -121,7 +129,7 @@ def all_four_agree(engine, shell, compose):
     assert sorted(published) == [f"127.0.0.1:{port}" for port in (12379, 22379, 2379, 32379, 42379)]
     if scheme == "http":
         for port in (2379, 12379):
-            for field, status in (("Origin: http://localhost:8000", "403"), ("Host: rebound.example", "421"), ("Host: etcd-proxy-1", "200")):
+            for field, status in (("Origin: http://localhost:8000", "403"), ("Host: rebound.example", "421"), (f"Host: {PROJECT}-proxy-1", "200")):
                 words = ["--silent", "--noproxy", "*", "--output", "/dev/null", "--write-out", "%{http_code}", "--header", field]
                 assert engine.do("curl", *words, "--json", '{"key": "YQ=="}', f"http://127.0.0.1:{port}/v3/kv/range") == status
             assert "<!doctype html>" in engine.do("curl", "--silent", "--fail", "--noproxy", "*", f"http://127.0.0.1:{port}/ui/").lower()
@@ -129,7 +137,7 @@ def all_four_agree(engine, shell, compose):
 
 
 @pytest.mark.bounded(900)
-def test_a_site_is_lost_and_comes_back(engine, shell, tmp_path):
+def test_a_site_is_lost_and_comes_back(engine, shell, clone):
     """The manual's commands. In between, east gets a write that west lacks, all containers are replaced twice, and a standby loses its volume."""
     compose = "docker compose -f compose/sites.yml"
     east, west = [f"etcd{number}" for number in range(3)], [f"etcd{number}" for number in range(3, 6)]
@@ -148,9 +156,10 @@ def test_a_site_is_lost_and_comes_back(engine, shell, tmp_path):
     def anew(lost_volume=""):
         shell(f"{compose} down --timeout=0")
         if lost_volume:
-            engine.docker("volume", "rm", f"etcd-sites_{lost_volume}")
+            engine.docker("volume", "rm", f"{PROJECT}-sites_{lost_volume}")
         shell(f"{compose} up --detach")
 
+    follow(shell, "docs/guide/compose.md", "The project's name")
     commands = list(commands_in(section("docs/reference/sites.md", "Fail over and back")))
     for word in ("up", "status", "kill", "takeover", "start", "rejoin", "move"):
         assert any(word in command.split() for command, _ in commands), f"the manual has no {word}"
@@ -176,7 +185,7 @@ def test_a_site_is_lost_and_comes_back(engine, shell, tmp_path):
                 until(lambda: "shut out" in ctl(12379, "get", "hello").stderr, lambda: logs(engine))
                 serves(west)
         elif "rejoin" in words:
-            assert (tmp_path / "lost-writes.json").exists() and ctl(2379, "get", "only").stdout == ""
+            assert (clone / "lost-writes.json").exists() and ctl(2379, "get", "only").stdout == ""
             shell(f"{compose} run --rm etcdctl import lost-writes.json")
     anew(lost_volume="etcd5")
     until(lambda: ctl(62379, "get", "only").stdout == "only\neast\n", lambda: logs(engine))
@@ -187,7 +196,7 @@ def test_a_site_is_lost_and_comes_back(engine, shell, tmp_path):
 
 
 def test_with_two_sites_every_client_knows_all_members_and_the_variables_reach_them(shell):
-    variables = "ETCD_LEARNER_SERVES_CLIENTS=false ETCD_QUOTA_BACKEND_BYTES=7 ETCD_BIND_ADDRESS=0.0.0.0"
+    variables = "ETCD_PROJECT=etcd ETCD_LEARNER_SERVES_CLIENTS=false ETCD_QUOTA_BACKEND_BYTES=7 ETCD_BIND_ADDRESS=0.0.0.0"
     services = json.loads(shell(f"{variables} docker compose -f compose/sites.yml --profile '*' config --format json"))["services"]
     members = [f"etcd{number}" for number in range(6)]
     for name in ("proxy", "etcdctl", "etcd-admin", "backup", "confd", "metad"):
@@ -199,14 +208,14 @@ def test_with_two_sites_every_client_knows_all_members_and_the_variables_reach_t
 
 
 @pytest.mark.parametrize("has_file", [True, False])
-def test_a_bare_docker_compose_gives_the_services_the_variables_of_the_env_file(shell, tmp_path, has_file):
-    text = "".join(path.read_text() for path in (tmp_path / "compose").glob("*.yml"))
+def test_a_bare_docker_compose_gives_the_services_the_variables_of_the_env_file(shell, clone, has_file):
+    text = "".join(path.read_text() for path in (clone / "compose").glob("*.yml"))
     assert not re.findall(r"(?m)^ +(?:- [A-Z]\w*_\w+|[A-Z]\w*_\w+:)$", text), "Compose does not look up a bare name in compose/.env"
     given = {"ETCDCTL_USER": "root:a=b c", "AWS_REGION": "north", "CONFD_PREFIX": "/app", "ETCD_CORS": "http://a.test"} if has_file else {}
-    (tmp_path / "compose/.env").unlink()
+    (clone / "compose/.env").unlink()
     if has_file:
-        (tmp_path / "compose/.env").write_text("".join(f"{name}={value}\n" for name, value in given.items()))
-    files = ("", "-f compose/static.yml")
+        (clone / "compose/.env").write_text("".join(f"{name}={value}\n" for name, value in given.items()))
+    files = ("", f"-p {PROJECT} -f compose/static.yml")
     bare, named = (json.loads(shell(f"docker compose {file} --profile '*' config --format json"))["services"] for file in files)
     assert {name: service["environment"] for name, service in bare.items() if "environment" in service} == {
         name: service["environment"] for name, service in named.items() if "environment" in service}
@@ -233,7 +242,7 @@ def test_a_snapshot_is_restored_where_all_volumes_are_lost(engine, shell):
     assert engine.do(paths.ETCDCTL, "--endpoints=127.0.0.2:2379", "get", "key") == "key\nsaved\n"
     # A member that is started on an empty volume is refused by the others, again and again, until it is restored.
     compose("rm --stop --force etcd2")
-    engine.docker("volume", "rm", "etcd_etcd2")
+    engine.docker("volume", "rm", f"{PROJECT}_etcd2")
     compose("up --detach")
     compose("run --rm etcd-admin restore-member etcd2")
     compose("up --detach --wait --force-recreate etcd2")
@@ -245,8 +254,8 @@ def test_the_cluster_works_where_docker_passes_a_proxy_into_containers(engine, s
     # Nothing listens there.
     settings["proxies"] = {"default": {"httpProxy": "http://127.0.0.1:9", "httpsProxy": "http://127.0.0.1:9"}}
     (tmp_path / "config.json").write_text(json.dumps(settings))
-    compose = f"DOCKER_CONFIG={tmp_path} docker compose -f compose/discovery.yml"
+    compose = f"DOCKER_CONFIG={tmp_path} BOOTSTRAP=discovery docker compose"
     shell(f"{compose} up --detach --wait")
-    assert "HTTP_PROXY=http://127.0.0.1:9" in engine.docker("inspect", "etcd-etcd0-1")
+    assert "HTTP_PROXY=http://127.0.0.1:9" in engine.docker("inspect", f"{PROJECT}-etcd0-1")
     assert shell(f"{compose} exec etcd0 etcdctl --endpoints proxy:2379 put key value") == "OK\n"
     assert "added to cluster" in shell(f"{compose} run --rm etcd-admin add-learner etcd3")

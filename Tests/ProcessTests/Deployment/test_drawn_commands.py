@@ -31,7 +31,7 @@ def run(checkout, seed):
 # This seed draws the second story, a deletion and a changed setting.
 @pytest.mark.parametrize("seed", seeds([19728]))
 def test_in_containers(engine, tmp_path, seed):
-    run(Checkout(tmp_path, engine), seed)
+    run(Checkout(tmp_path / "clone", engine), seed)
 
 
 @pytest.mark.bounded(1500)

@@ -42,6 +42,10 @@ class Checkout:
         with open(self.folder / "compose/.env", "a") as file:
             file.writelines(f"{name}='{value}'\n" for name, value in settings.items())
 
+    def name_project(self, name):
+        """As the manual says, for commands with and without -f."""
+        self.do(f"echo ETCD_PROJECT={name} | tee -a .env compose/.env")
+
     def use_web_proxy(self):
         """Makes Docker give every container a web proxy that reaches no member: a closed port on the container's loopback address."""
         settings = json.loads(pathlib.Path(self.environment["DOCKER_CONFIG"], "config.json").read_text())
@@ -65,7 +69,7 @@ class Checkout:
             try:
                 if ctrl_c:
                     until(lambda: process.poll() is not None or ctrl_c(printed()), printed, deadline=COMMAND_SECONDS_MAX)
-                    self._interrupt(process, repeats=command.endswith(" up") and command.startswith("docker compose"))
+                    self._interrupt(process, repeats=command.endswith(" up") and "docker compose" in command)
                 process.wait(COMMAND_SECONDS_MAX)
             finally:
                 if process.poll() is None:

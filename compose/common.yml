@@ -1,10 +1,7 @@
-# The settings that the clusters of this folder share. Nothing here starts by itself: static.yml and the other cluster files extend these services,
-# and add the names, ports and volumes. They need Docker Compose 2.24 or later.
+# The services that the clusters of this folder share. Nothing here starts by itself: static.yml and the other cluster files extend these services,
+# and add the members' names, ports, volumes and dependencies. They need Docker Compose 2.26 or later.
 #
-# podman-compose follows only one `extends` into another file, and ignores the `profiles` there. To keep the files readable for it, the services
-# here are built from anchors, and each cluster file extends them directly.
-#
-# No service needs rights on the machine, so a rootless engine can run them (not tested here). It enforces the limits only with cgroup v2.
+# The services here share their settings through anchors, because podman-compose follows only one `extends` into another file.
 
 x-environment: &environment
   # Docker passes the proxies of ~/.docker/config.json into all containers. The services reach each other without them.
@@ -13,12 +10,13 @@ x-environment: &environment
   ETCDCOMPOSE_COMMAND: docker compose -p ${COMPOSE_PROJECT_NAME}
 
 # A browser on this machine reaches the ports too, so web pages and public host names are rejected unless ETCD_CORS and ETCD_HOSTS list them.
-# The star is for images that know only etcd's meaning of the list.
+# The star is for upstream etcd's image, which would otherwise accept only the listed names.
 x-web: &web
   ETCD_REFUSE_FOREIGN_SITES: ${ETCD_REFUSE_FOREIGN_SITES:-true}
   ETCD_HOST_WHITELIST: ${ETCD_HOST_WHITELIST:-*},proxy,${ETCD_HOSTS:-}
   ETCD_CORS: ${ETCD_CORS:-}
 
+# The client certificates of the clusters with TLS.
 x-root-certificate: &root-certificate
   ETCDCTL_CACERT: /etc/etcd/ca.pem
   ETCDCTL_CERT: /etc/etcd/root.pem
@@ -30,6 +28,7 @@ x-proxy-certificate: &proxy-certificate
   ETCD_PROXY_KEY: /etc/etcd/proxy-key.pem
 
 services:
+  # The base of all other services. None needs privileges on the machine.
   program: &program
     image: ${ETCD_IMAGE:-etcd-swift:latest}
     restart: unless-stopped
@@ -45,8 +44,8 @@ services:
 
   member: &member
     <<: *program
+    # ETCD_MEMBER_IMAGE runs the members from another image, such as upstream etcd's. compatibility.yml adds settings only in that case.
     extends: {file: compatibility.yml, service: member}
-    # `make upgrade FROM=` first starts the members from another image.
     image: ${ETCD_MEMBER_IMAGE:-${ETCD_IMAGE:-etcd-swift:latest}}
     # There is no CPU limit: a throttled member misses its heartbeats, and the cluster elects another leader.
     deploy: {resources: {limits: {memory: "${ETCD_MEMORY:-4G}", pids: 200}}}
@@ -81,12 +80,13 @@ services:
       AWS_SESSION_TOKEN: ""
       CONFD_PASSWORD: ""
       GRAFANA_PASSWORD: ""
-      # Promise: a member warns if the user has given one of these settings, which cannot be the same for all members.
+      # These settings cannot be the same for all members. A member logs a warning for each one that you have set.
       ETCDCOMPOSE_IGNORED: >-
         ${ETCD_FORCE_NEW_CLUSTER:+FORCE_NEW_CLUSTER} ${ETCD_WAL_DIR:+WAL_DIR} ${ETCD_NAME:+NAME} ${ETCD_DATA_DIR:+DATA_DIR}
         ${ETCD_LEADER_PRIORITY:+LEADER_PRIORITY} ${ETCD_LISTEN_CLIENT_URLS:+LISTEN_CLIENT_URLS} ${ETCD_LISTEN_PEER_URLS:+LISTEN_PEER_URLS}
         ${ETCD_ADVERTISE_CLIENT_URLS:+ADVERTISE_CLIENT_URLS} ${ETCD_INITIAL_ADVERTISE_PEER_URLS:+INITIAL_ADVERTISE_PEER_URLS}
 
+  # A member that waits until it is added to the cluster.
   waiting-member:
     <<: *member
     extends: {file: compatibility.yml, service: waiting-member}
@@ -239,7 +239,7 @@ services:
       ETCD_CLIENT_CERT_AUTH: "true"
       ETCD_PEER_TRUSTED_CA_FILE: /etc/etcd/ca.pem
       ETCD_PEER_CLIENT_CERT_AUTH: "true"
-      # The same promise as for ETCDCOMPOSE_IGNORED.
+      # As ETCDCOMPOSE_IGNORED, for the settings of TLS.
       ETCDCOMPOSE_IGNORED_TLS: >-
         ${ETCD_CERT_FILE:+CERT_FILE} ${ETCD_KEY_FILE:+KEY_FILE} ${ETCD_TRUSTED_CA_FILE:+TRUSTED_CA_FILE}
         ${ETCD_CLIENT_CERT_AUTH:+CLIENT_CERT_AUTH} ${ETCD_PEER_CERT_FILE:+PEER_CERT_FILE} ${ETCD_PEER_KEY_FILE:+PEER_KEY_FILE}

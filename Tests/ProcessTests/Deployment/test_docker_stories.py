@@ -20,6 +20,11 @@ RESTORE_ALL = """
     $ docker compose exec etcd0 etcdctl get hello --print-value-only
     world
 """
+START_AGAIN = """
+    $ docker compose up --detach --wait
+    $ docker compose exec etcd0 etcdctl get hello --print-value-only
+    world
+"""
 
 
 @pytest.fixture
@@ -65,9 +70,9 @@ def commands_in(text):
 
 
 def stories():
-    """The README's commands. Before the last one deletes the cluster, the whole cluster is restored too."""
-    *examples, down = commands_in(section("README.md", "Three examples"))
-    return [*examples, *commands_in(RESTORE_ALL), down]
+    """The README's commands. The whole cluster is restored before it is stopped, and must have its data before the last command deletes it."""
+    *examples, stop, delete = commands_in((paths.ROOT / "README.md").read_text())
+    return [*examples, *commands_in(RESTORE_ALL), stop, *commands_in(START_AGAIN), delete]
 
 
 def follow(shell, page, heading, changes=None):
@@ -107,7 +112,7 @@ def test_the_readmes_stories(engine, shell, way):
         assert any(word in command.split() for command, _ in commands), f"the README has no {word}"
     for command, pattern in commands:
         assert command.startswith("docker compose "), command
-        if "down" in command.split():
+        if "--volumes" in command.split():
             until(lambda: all_four_agree(engine, shell, compose), "all four members agree", pause=1)
             if way == "static":
                 follow(shell, "docs/reference/compose-details.md", "confd and metad")

@@ -1,24 +1,22 @@
-# The settings that the clusters of this folder share. Nothing here starts by itself: static.yml and the other cluster files extend these services,
-# and add the names, ports and volumes. They need Docker Compose 2.24 or later.
+# The services that the clusters of this folder share. Nothing here starts by itself: static.yml and the other cluster files extend these services,
+# and add the members' names, ports, volumes and dependencies. They need Docker Compose 2.26 or later.
 #
-# podman-compose follows only one `extends` into another file, and ignores the `profiles` there. To keep the files readable for it, the services
-# here are built from anchors, and each cluster file extends them directly.
-#
-# No service needs rights on the machine, so a rootless engine can run them (not tested here). It enforces the limits only with cgroup v2.
+# The services here share their settings through anchors, because podman-compose follows only one `extends` into another file.
 
 x-environment: &environment
   # Docker passes the proxies of ~/.docker/config.json into all containers. The services reach each other without them.
   NO_PROXY: etcd0,etcd1,etcd2,etcd3,etcd4,etcd5,proxy,discovery,metad,.etcd.test,${NO_PROXY:-}
   # The programs print this at the start of the commands that they suggest.
-  ETCDCOMPOSE_COMMAND: docker compose -p ${COMPOSE_PROJECT_NAME:-etcd}
+  ETCDCOMPOSE_COMMAND: docker compose -p ${COMPOSE_PROJECT_NAME}
 
 # A browser on this machine reaches the ports too, so web pages and public host names are rejected unless ETCD_CORS and ETCD_HOSTS list them.
-# The star is for images that know only etcd's meaning of the list.
+# The star is for upstream etcd's image, which would otherwise accept only the listed names.
 x-web: &web
   ETCD_REFUSE_FOREIGN_SITES: ${ETCD_REFUSE_FOREIGN_SITES:-true}
   ETCD_HOST_WHITELIST: ${ETCD_HOST_WHITELIST:-*},proxy,${ETCD_HOSTS:-}
   ETCD_CORS: ${ETCD_CORS:-}
 
+# The client certificates of the clusters with TLS.
 x-root-certificate: &root-certificate
   ETCDCTL_CACERT: /etc/etcd/ca.pem
   ETCDCTL_CERT: /etc/etcd/root.pem
@@ -30,6 +28,7 @@ x-proxy-certificate: &proxy-certificate
   ETCD_PROXY_KEY: /etc/etcd/proxy-key.pem
 
 services:
+  # The base of all other services. None needs privileges on the machine.
   program: &program
     image: ${ETCD_IMAGE:-etcd-swift:latest}
     restart: unless-stopped
@@ -45,8 +44,8 @@ services:
 
   member: &member
     <<: *program
+    # ETCD_MEMBER_IMAGE runs the members from another image, such as upstream etcd's. compatibility.yml adds settings only in that case.
     extends: {file: compatibility.yml, service: member}
-    # `make upgrade FROM=` first starts the members from another image.
     image: ${ETCD_MEMBER_IMAGE:-${ETCD_IMAGE:-etcd-swift:latest}}
     # There is no CPU limit: a throttled member misses its heartbeats, and the cluster elects another leader.
     deploy: {resources: {limits: {memory: "${ETCD_MEMORY:-4G}", pids: 200}}}
@@ -81,12 +80,13 @@ services:
       AWS_SESSION_TOKEN: ""
       CONFD_PASSWORD: ""
       GRAFANA_PASSWORD: ""
-      # Promise: a member warns if the user has given one of these settings, which cannot be the same for all members.
+      # These settings cannot be the same for all members. A member logs a warning for each one that you have set.
       ETCDCOMPOSE_IGNORED: >-
         ${ETCD_FORCE_NEW_CLUSTER:+FORCE_NEW_CLUSTER} ${ETCD_WAL_DIR:+WAL_DIR} ${ETCD_NAME:+NAME} ${ETCD_DATA_DIR:+DATA_DIR}
         ${ETCD_LEADER_PRIORITY:+LEADER_PRIORITY} ${ETCD_LISTEN_CLIENT_URLS:+LISTEN_CLIENT_URLS} ${ETCD_LISTEN_PEER_URLS:+LISTEN_PEER_URLS}
         ${ETCD_ADVERTISE_CLIENT_URLS:+ADVERTISE_CLIENT_URLS} ${ETCD_INITIAL_ADVERTISE_PEER_URLS:+INITIAL_ADVERTISE_PEER_URLS}
 
+  # A member that waits until it is added to the cluster.
   waiting-member:
     <<: *member
     extends: {file: compatibility.yml, service: waiting-member}
@@ -115,7 +115,7 @@ services:
         etcd is ready.
           Address:  http://${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD_PORT:-2379}, and http://proxy:2379 in containers
           Console:  http://${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD_PORT:-2379}/ui
-          Try:      docker compose -p ${COMPOSE_PROJECT_NAME:-etcd} exec etcd0 etcdctl put hello world
+          Try:      docker compose -p ${COMPOSE_PROJECT_NAME} exec etcd0 etcdctl put hello world
       # A check waits, so that Docker notices immediately when members come back.
       ETCD_HEALTHCHECK_WAIT: 20s
     # A service that stores nothing gets a tmpfs, or the image would give it a volume.
@@ -129,18 +129,9 @@ services:
       retries: 2
       start_period: 30s
 
-  proxy-after-members:
-    <<: *proxy
-    extends: {file: compatibility.yml, service: after-members}
-
-  proxy-after-discovery:
-    <<: *proxy
-    extends: {file: compatibility.yml, service: after-discovery}
-
   # Exits with the reason if the members cannot start. It gets their settings in order to find an invalid one.
   startup-check: &startup-check
     <<: *program
-    extends: {file: compatibility.yml, service: with-members}
     restart: "no"
     command:
       - /usr/local/bin/etcd-admin
@@ -160,7 +151,6 @@ services:
   # Healthy once the cluster accepts writes, so `up --wait` waits for that. The gateway routes the health check to a serving member.
   cluster-ready: &cluster-ready
     <<: *program
-    extends: {file: compatibility.yml, service: after-startup-check}
     command:
       - /usr/local/bin/etcd-proxy
       - gateway
@@ -182,7 +172,7 @@ services:
       start_period: 1ms
 
   # Saves snapshots, changes members, and restores them: `docker compose run --rm etcd-admin --help`.
-  admin: &admin
+  etcd-admin: &admin
     <<: *program
     restart: "no"
     healthcheck: {disable: true}
@@ -249,7 +239,7 @@ services:
       ETCD_CLIENT_CERT_AUTH: "true"
       ETCD_PEER_TRUSTED_CA_FILE: /etc/etcd/ca.pem
       ETCD_PEER_CLIENT_CERT_AUTH: "true"
-      # The same promise as for ETCDCOMPOSE_IGNORED.
+      # As ETCDCOMPOSE_IGNORED, for the settings of TLS.
       ETCDCOMPOSE_IGNORED_TLS: >-
         ${ETCD_CERT_FILE:+CERT_FILE} ${ETCD_KEY_FILE:+KEY_FILE} ${ETCD_TRUSTED_CA_FILE:+TRUSTED_CA_FILE}
         ${ETCD_CLIENT_CERT_AUTH:+CLIENT_CERT_AUTH} ${ETCD_PEER_CERT_FILE:+PEER_CERT_FILE} ${ETCD_PEER_KEY_FILE:+PEER_KEY_FILE}
@@ -273,7 +263,7 @@ services:
         etcd is ready.
           Address:  https://${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD_PORT:-2379}, and https://proxy:2379 in containers
           Console:  etcdctl ui, with the client certificate that compose/tls.yml describes
-          Try:      docker compose -p ${COMPOSE_PROJECT_NAME:-etcd-tls} exec etcd0 etcdctl put hello world
+          Try:      docker compose -p ${COMPOSE_PROJECT_NAME} exec etcd0 etcdctl put hello world
     volumes: ["certificates:/etc/etcd:ro"]
     healthcheck:
       <<: *proxy-healthcheck

@@ -1,16 +1,20 @@
 # A cluster of three members that do not know each other's addresses, behind one port. They find each other through the service "discovery":
 #
-#   docker compose -f compose/discovery.yml up --detach
+#   BOOTSTRAP=discovery docker compose up --detach
 #
 # Its token "etcd-swift" is for a cluster of three. A member that has data does not need the service any more, so this file can also start it
 # elsewhere. docs/guide/compose.md describes the fourth member and the other tasks. A member without data that is to join by
 # ETCD_INITIAL_CLUSTER needs ETCD_DISCOVERY= (empty).
-name: ${ETCD_PROJECT:-etcd}
+
+# static.yml explains this.
+name: !reset >-
+  ${ETCD_PROJECT:?with -f, add ETCD_PROJECT=NAME to both .env and compose/.env.
+  NAME is the clone's folder for a new cluster, or etcd if your data is in the volume etcd_etcd0}
 include: [monitoring.yml, backup.yml, confd.yml, metad.yml]
 
 # The programs print this at the start of the commands that they suggest.
 x-advice: &advice
-  ETCDCOMPOSE_COMMAND: docker compose -p ${COMPOSE_PROJECT_NAME:-etcd} -f compose/discovery.yml
+  ETCDCOMPOSE_COMMAND: docker compose -p ${COMPOSE_PROJECT_NAME} -f compose/discovery.yml
 
 # Only a member without data reads the bootstrap settings.
 x-bootstrap: &bootstrap
@@ -66,7 +70,7 @@ services:
       ETCD_INITIAL_ADVERTISE_PEER_URLS: http://etcd2:2380
       ETCD_LEADER_PRIORITY: ${ETCD2_LEADER_PRIORITY:-0}
 
-  # It waits until `admin add-learner etcd3` adds it to the cluster, and then joins.
+  # It waits until `etcd-admin add-learner etcd3` adds it to the cluster, and then joins.
   etcd3:
     extends: {file: common.yml, service: waiting-member}
     hostname: etcd3
@@ -84,22 +88,34 @@ services:
 
   # The one address for clients.
   proxy:
-    extends: {file: common.yml, service: proxy-after-discovery}
+    extends: {file: common.yml, service: proxy}
     ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD_PORT:-2379}:2379"]
+    # The proxy also starts if a member fails.
+    depends_on:
+      discovery: {condition: service_started}
+      etcd0: &optional {condition: service_healthy, required: false}
+      etcd1: *optional
+      etcd2: *optional
+      etcd3: *optional
 
   # These two only report the state of the cluster: `up` fails if the members cannot start, and `up --wait` waits until a write works.
-  startup-check: {extends: {file: common.yml, service: startup-check}}
-  cluster-ready: {extends: {file: common.yml, service: cluster-ready}}
+  startup-check:
+    extends: {file: common.yml, service: startup-check}
+    # The check runs again whenever Compose recreates a member.
+    depends_on:
+      etcd0: &restart {condition: service_started, required: false, restart: true}
+      etcd1: *restart
+      etcd2: *restart
+  cluster-ready:
+    extends: {file: common.yml, service: cluster-ready}
+    depends_on: {startup-check: {condition: service_healthy}}
 
-  # Runs only on request, with the volumes of all members: `docker compose -f compose/discovery.yml run --rm etcd-admin --help`.
-  etcd-admin: &admin
-    extends: {file: common.yml, service: admin}
+  # Runs only on request, with the volumes of all members: `BOOTSTRAP=discovery docker compose run --rm etcd-admin --help`.
+  etcd-admin:
+    extends: {file: common.yml, service: etcd-admin}
     profiles: [admin]
     # A restored cluster gets the same token.
     environment: {ETCD_DISCOVERY: *token}
-
-  # The same service under its shorter name.
-  admin: *admin
 
 volumes:
   etcd0:

@@ -1,18 +1,22 @@
 # A cluster of three members that find each other by the DNS records of the domain etcd.test, behind one port:
 #
-#   docker compose -f compose/dns.yml up --detach
+#   BOOTSTRAP=dns docker compose up --detach
 #
 # The service "dns" has the records. Docker resolves the members' names by itself, and passes on to that server what it does not know.
 # docs/guide/compose.md describes the fourth member and the other tasks. A member without data that is to join by ETCD_INITIAL_CLUSTER needs
 # ETCD_DISCOVERY_SRV= (empty).
 #
 # `docker stack deploy` gives no container a fixed address, which the DNS server needs: use static.yml or discovery.yml there.
-name: ${ETCD_PROJECT:-etcd}
+
+# static.yml explains this.
+name: !reset >-
+  ${ETCD_PROJECT:?with -f, add ETCD_PROJECT=NAME to both .env and compose/.env.
+  NAME is the clone's folder for a new cluster, or etcd if your data is in the volume etcd_etcd0}
 include: [monitoring.yml, backup.yml, confd.yml, metad.yml]
 
 # The programs print this at the start of the commands that they suggest.
 x-advice: &advice
-  ETCDCOMPOSE_COMMAND: docker compose -p ${COMPOSE_PROJECT_NAME:-etcd} -f compose/dns.yml
+  ETCDCOMPOSE_COMMAND: docker compose -p ${COMPOSE_PROJECT_NAME} -f compose/dns.yml
 
 # Only a member without data reads the bootstrap settings.
 x-bootstrap: &bootstrap
@@ -34,7 +38,7 @@ services:
     image: etcd-dns:latest
     build: {context: .., dockerfile: docker/Dockerfile.dns}
     user: 65532:65532
-    # It needs a fixed address. A link-local one also works in a network that another file of this folder has made, with any subnet.
+    # It needs a fixed address. A link-local one works with any subnet that Docker chooses.
     networks: {default: {link_local_ips: [169.254.83.53]}}
     command:
       # It answers for this domain itself, and immediately.
@@ -85,7 +89,7 @@ services:
       ETCD_INITIAL_ADVERTISE_PEER_URLS: http://etcd2:2380
       ETCD_LEADER_PRIORITY: ${ETCD2_LEADER_PRIORITY:-0}
 
-  # It waits until `admin add-learner etcd3` adds it to the cluster, and then joins.
+  # It waits until `etcd-admin add-learner etcd3` adds it to the cluster, and then joins.
   etcd3:
     extends: {file: common.yml, service: waiting-member}
     hostname: etcd3
@@ -124,20 +128,13 @@ services:
     extends: {file: common.yml, service: cluster-ready}
     depends_on: {startup-check: {condition: service_healthy}}
 
-  # Runs only on request, with the volumes of all members: `docker compose -f compose/dns.yml run --rm etcd-admin --help`.
-  etcd-admin: &admin
-    extends: {file: common.yml, service: admin}
+  # Runs only on request, with the volumes of all members: `BOOTSTRAP=dns docker compose run --rm etcd-admin --help`.
+  etcd-admin:
+    extends: {file: common.yml, service: etcd-admin}
     profiles: [admin]
-
-  # The same service under its shorter name.
-  admin: *admin
 
 volumes:
   etcd0:
   etcd1:
   etcd2:
   etcd3:
-
-networks:
-  default:
-    ipam: {config: [{subnet: "${ETCD_SUBNET:-172.30.83}.0/24"}]}

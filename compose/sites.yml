@@ -7,7 +7,11 @@
 # docs/reference/sites.md tells how a site is lost, the other takes over, and the first rejoins. The members' data says who votes, so
 # this file stays as it is.
 # The cluster has its own project, since its members are not those of static.yml.
-name: ${ETCD_PROJECT:-etcd}-sites
+
+# static.yml explains this.
+name: !reset >-
+  ${ETCD_PROJECT:?with -f, add ETCD_PROJECT=NAME to both .env and compose/.env.
+  NAME is the clone's folder for a new cluster, or etcd if your data is in the volume etcd-sites_etcd0}-sites
 include: [monitoring.yml]
 
 # Either site may be the one that is left, so every client gets all members.
@@ -15,7 +19,7 @@ x-members: &members http://etcd0:2379,http://etcd1:2379,http://etcd2:2379,http:/
 
 x-serving: &serving
   # The programs print this at the start of the commands that they suggest.
-  ETCDCOMPOSE_COMMAND: &compose docker compose -p ${COMPOSE_PROJECT_NAME:-etcd-sites} -f compose/sites.yml
+  ETCDCOMPOSE_COMMAND: &compose docker compose -p ${COMPOSE_PROJECT_NAME} -f compose/sites.yml
   ETCD_LEARNER_SERVES_CLIENTS: ${ETCD_LEARNER_SERVES_CLIENTS:-true}
 
 x-east: &east
@@ -122,6 +126,11 @@ services:
   startup-check:
     extends: {file: common.yml, service: startup-check}
     environment: {ETCDCTL_ENDPOINTS: *members}
+    # The check runs again whenever Compose recreates a member.
+    depends_on:
+      etcd0: &restart {condition: service_started, required: false, restart: true}
+      etcd1: *restart
+      etcd2: *restart
   cluster-ready:
     extends: {file: common.yml, service: cluster-ready}
     command: [/usr/local/bin/etcd-proxy, gateway, "--listen-addr=127.0.0.1:2379", --retry-delay=1s, --endpoints, *members]
@@ -149,8 +158,8 @@ services:
     volumes: [{type: bind, source: "${ETCD_SNAPSHOT_FOLDER:-${PWD:-..}}", target: /files}]
     tmpfs: ["/etcd-data"]
 
-  etcd-admin: &admin
-    extends: {file: common.yml, service: admin}
+  etcd-admin:
+    extends: {file: common.yml, service: etcd-admin}
     profiles: [admin]
     entrypoint:
       - /usr/local/bin/etcd-admin
@@ -161,9 +170,6 @@ services:
       - --owner=${ETCD_OWNER:-65532:65532}
     environment: {ETCDCTL_ENDPOINTS: *members}
     volumes: ["etcd4:/members/etcd4", "etcd5:/members/etcd5"]
-
-  # The same service under its shorter name.
-  admin: *admin
 
   backup: {extends: {file: backup.yml, service: backup}, profiles: [backup], environment: {ETCD_BACKUP_ENDPOINTS: *members}}
   confd: {extends: {file: confd.yml, service: confd}, profiles: [confd], environment: {CONFD_NODE: *members}}

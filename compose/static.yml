@@ -5,7 +5,12 @@
 #
 # The console is at http://127.0.0.1:2379/ui. The variables come from compose/.env or the shell, and common.yml has the settings that all members
 # share. For a short file that you can copy into your own project, see the folder examples. The manual is docs/guide/compose.md.
-name: ${ETCD_PROJECT:-etcd}
+
+# With -f, Compose would name the project "compose" in every clone, so the name is required. Compose reads it before it applies the tag. The tag then
+# drops it, so that -p and `include` work without ETCD_PROJECT.
+name: !reset >-
+  ${ETCD_PROJECT:?with -f, add ETCD_PROJECT=NAME to both .env and compose/.env.
+  NAME is the clone's folder for a new cluster, or etcd if your data is in the volume etcd_etcd0}
 include: [monitoring.yml, backup.yml, confd.yml, metad.yml]
 
 # Only a member without data reads the bootstrap settings.
@@ -50,7 +55,7 @@ services:
       ETCD_INITIAL_ADVERTISE_PEER_URLS: http://etcd2:2380
       ETCD_LEADER_PRIORITY: ${ETCD2_LEADER_PRIORITY:-0}
 
-  # It waits until `admin add-learner etcd3` adds it to the cluster, and then joins.
+  # It waits until `etcd-admin add-learner etcd3` adds it to the cluster, and then joins.
   etcd3:
     extends: {file: common.yml, service: waiting-member}
     hostname: etcd3
@@ -67,20 +72,31 @@ services:
 
   # The one address for clients.
   proxy:
-    extends: {file: common.yml, service: proxy-after-members}
+    extends: {file: common.yml, service: proxy}
     ports: ["${ETCD_BIND_ADDRESS:-127.0.0.1}:${ETCD_PORT:-2379}:2379"]
+    # The proxy also starts if a member fails.
+    depends_on:
+      etcd0: &optional {condition: service_healthy, required: false}
+      etcd1: *optional
+      etcd2: *optional
+      etcd3: *optional
 
   # These two only report the state of the cluster: `up` fails if the members cannot start, and `up --wait` waits until a write works.
-  startup-check: {extends: {file: common.yml, service: startup-check}}
-  cluster-ready: {extends: {file: common.yml, service: cluster-ready}}
+  startup-check:
+    extends: {file: common.yml, service: startup-check}
+    # The check runs again whenever Compose recreates a member.
+    depends_on:
+      etcd0: &restart {condition: service_started, required: false, restart: true}
+      etcd1: *restart
+      etcd2: *restart
+  cluster-ready:
+    extends: {file: common.yml, service: cluster-ready}
+    depends_on: {startup-check: {condition: service_healthy}}
 
   # Runs only on request, with the volumes of all members: `docker compose run --rm etcd-admin --help`.
-  etcd-admin: &admin
-    extends: {file: common.yml, service: admin}
+  etcd-admin:
+    extends: {file: common.yml, service: etcd-admin}
     profiles: [admin]
-
-  # The same service under its shorter name.
-  admin: *admin
 
 volumes:
   etcd0:

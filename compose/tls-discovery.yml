@@ -4,12 +4,16 @@
 #
 # The token decides which members found the cluster. So the service has a certificate too: nobody else can take its place, or read the token on the
 # way. It asks for none, because founders show theirs to each other. discovery.yml describes the token, and tls.yml the rest.
-name: ${ETCD_PROJECT:-etcd}-tls
+
+# static.yml explains this.
+name: !reset >-
+  ${ETCD_PROJECT:?with -f, add ETCD_PROJECT=NAME to both .env and compose/.env.
+  NAME is the clone's folder for a new cluster, or etcd if your data is in the volume etcd-tls_etcd0}-tls
 include: [monitoring.yml]
 
 # The programs print this at the start of the commands that they suggest.
 x-advice: &advice
-  ETCDCOMPOSE_COMMAND: docker compose -p ${COMPOSE_PROJECT_NAME:-etcd-tls} -f compose/tls-discovery.yml
+  ETCDCOMPOSE_COMMAND: docker compose -p ${COMPOSE_PROJECT_NAME} -f compose/tls-discovery.yml
 
 # Only a member without data reads the bootstrap settings.
 x-bootstrap: &bootstrap
@@ -88,7 +92,7 @@ services:
       ETCD_PEER_KEY_FILE: /etc/etcd/etcd2-key.pem
       ETCD_LEADER_PRIORITY: ${ETCD2_LEADER_PRIORITY:-0}
 
-  # It waits until `admin add-learner etcd3` adds it to the cluster, and then joins.
+  # It waits until `etcd-admin add-learner etcd3` adds it to the cluster, and then joins.
   etcd3:
     extends: {file: common.yml, service: tls-waiting-member}
     hostname: etcd3
@@ -136,14 +140,11 @@ services:
     depends_on: {startup-check: {condition: service_healthy}}
 
   # Runs only on request, with the volumes of all members: `docker compose -f compose/tls-discovery.yml run --rm etcd-admin --help`.
-  etcd-admin: &admin
+  etcd-admin:
     extends: {file: common.yml, service: tls-admin}
     profiles: [admin]
     # A restored cluster gets the same token.
     environment: {ETCD_DISCOVERY: *token}
-
-  # The same service under its shorter name.
-  admin: *admin
 
   backup: {extends: {file: tls.yml, service: backup}, profiles: [backup]}
   confd: {extends: {file: tls.yml, service: confd}, profiles: [confd]}

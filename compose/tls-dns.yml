@@ -3,12 +3,16 @@
 #   docker compose -f compose/tls-dns.yml up --detach
 #
 # dns.yml describes the service "dns", and tls.yml the rest.
-name: ${ETCD_PROJECT:-etcd}-tls
+
+# static.yml explains this.
+name: !reset >-
+  ${ETCD_PROJECT:?with -f, add ETCD_PROJECT=NAME to both .env and compose/.env.
+  NAME is the clone's folder for a new cluster, or etcd if your data is in the volume etcd-tls_etcd0}-tls
 include: [monitoring.yml]
 
 # The programs print this at the start of the commands that they suggest.
 x-advice: &advice
-  ETCDCOMPOSE_COMMAND: docker compose -p ${COMPOSE_PROJECT_NAME:-etcd-tls} -f compose/tls-dns.yml
+  ETCDCOMPOSE_COMMAND: docker compose -p ${COMPOSE_PROJECT_NAME} -f compose/tls-dns.yml
 
 # Only a member without data reads the bootstrap settings.
 x-bootstrap: &bootstrap
@@ -33,7 +37,7 @@ services:
     image: etcd-dns:latest
     build: {context: .., dockerfile: docker/Dockerfile.dns}
     user: 65532:65532
-    # It needs a fixed address. A link-local one also works in a network that another file of this folder has made, with any subnet.
+    # It needs a fixed address. A link-local one works with any subnet that Docker chooses.
     networks: {default: {link_local_ips: [169.254.83.53]}}
     # Members with TLS have records of another name.
     command:
@@ -97,7 +101,7 @@ services:
       ETCD_PEER_KEY_FILE: /etc/etcd/etcd2-key.pem
       ETCD_LEADER_PRIORITY: ${ETCD2_LEADER_PRIORITY:-0}
 
-  # It waits until `admin add-learner etcd3` adds it to the cluster, and then joins.
+  # It waits until `etcd-admin add-learner etcd3` adds it to the cluster, and then joins.
   etcd3:
     extends: {file: common.yml, service: tls-waiting-member}
     hostname: etcd3
@@ -144,12 +148,9 @@ services:
     depends_on: {startup-check: {condition: service_healthy}}
 
   # Runs only on request, with the volumes of all members: `docker compose -f compose/tls-dns.yml run --rm etcd-admin --help`.
-  etcd-admin: &admin
+  etcd-admin:
     extends: {file: common.yml, service: tls-admin}
     profiles: [admin]
-
-  # The same service under its shorter name.
-  admin: *admin
 
   backup: {extends: {file: tls.yml, service: backup}, profiles: [backup]}
   confd: {extends: {file: tls.yml, service: confd}, profiles: [confd]}
@@ -164,7 +165,3 @@ volumes:
   authority:
   backup:
   confd:
-
-networks:
-  default:
-    ipam: {config: [{subnet: "${ETCD_SUBNET:-172.30.83}.0/24"}]}

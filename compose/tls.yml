@@ -20,12 +20,16 @@
 # project, so each of them can start a cluster that has data. The clusters without TLS keep theirs apart, since their members have other addresses.
 #
 # These files are not for `docker stack deploy`, which can't wait for the service "certificates". In a swarm, give the members their files as secrets.
-name: ${ETCD_PROJECT:-etcd}-tls
+
+# static.yml explains this.
+name: !reset >-
+  ${ETCD_PROJECT:?with -f, add ETCD_PROJECT=NAME to both .env and compose/.env.
+  NAME is the clone's folder for a new cluster, or etcd if your data is in the volume etcd-tls_etcd0}-tls
 include: [monitoring.yml]
 
 # The programs print this at the start of the commands that they suggest.
 x-advice: &advice
-  ETCDCOMPOSE_COMMAND: docker compose -p ${COMPOSE_PROJECT_NAME:-etcd-tls} -f compose/tls.yml
+  ETCDCOMPOSE_COMMAND: docker compose -p ${COMPOSE_PROJECT_NAME} -f compose/tls.yml
 
 # Only a member without data reads the bootstrap settings.
 x-bootstrap: &bootstrap
@@ -92,7 +96,7 @@ services:
       ETCD_PEER_KEY_FILE: /etc/etcd/etcd2-key.pem
       ETCD_LEADER_PRIORITY: ${ETCD2_LEADER_PRIORITY:-0}
 
-  # It waits until `admin add-learner etcd3` adds it to the cluster, and then joins.
+  # It waits until `etcd-admin add-learner etcd3` adds it to the cluster, and then joins.
   etcd3:
     extends: {file: common.yml, service: tls-waiting-member}
     hostname: etcd3
@@ -139,12 +143,9 @@ services:
     depends_on: {startup-check: {condition: service_healthy}}
 
   # Runs only on request, with the volumes of all members: `docker compose -f compose/tls.yml run --rm etcd-admin --help`.
-  etcd-admin: &admin
+  etcd-admin:
     extends: {file: common.yml, service: tls-admin}
     profiles: [admin]
-
-  # The same service under its shorter name.
-  admin: *admin
 
   backup:
     extends: {file: backup.yml, service: backup}

@@ -18,8 +18,7 @@ from topology import ROOT, Place, Topology
 
 # Of all files that these verbs know, beside those of the members. Another project of the same name may have more.
 SERVICES: tuple[str, ...] = (
-    "proxy", "admin", "etcd-admin", "backup", "certificates", "cluster-ready", "confd", "discovery", "dns", "grafana", "metad", "prometheus",
-    "startup-check")
+    "proxy", "etcd-admin", "backup", "certificates", "cluster-ready", "confd", "discovery", "dns", "grafana", "metad", "prometheus", "startup-check")
 VOLUMES: tuple[str, ...] = ("authority", "certificates", "confd", "discovery", "grafana", "prometheus")
 # A member that has failed at each start for so long is reported.
 FAILING_SECONDS_MAX: int = 15
@@ -46,12 +45,11 @@ class Containers:
 
     def compose(self, *arguments: str, quiet=False, variables=None, also=(), **options) -> subprocess.CompletedProcess:
         """`variables` are set for this command alone, which reads the files `also` too."""
-        words = [*(word for file in (self.topology.compose, *also) for word in ("-f", file)), *arguments]
+        words = ["-p", self.topology.project, *(word for file in (self.topology.compose, *also) for word in ("-f", file)), *arguments]
         variables = variables or {}
         if not quiet:
             show([*(f"{name}={value}" for name, value in variables.items()), "docker", "compose", *words])
         environment = os.environ | {"ETCD_RUN": str(self.directory.parent), "PWD": str(ROOT)} | variables
-        environment["COMPOSE_PROJECT_NAME"] = self.topology.project
         environment["COMPOSE_REMOVE_ORPHANS"] = "false"
         return quietly(["docker", "compose", *words], env=environment, **({"check": not quiet} | options))
 
@@ -60,7 +58,7 @@ class Containers:
         self._finish_handovers()
         file = pathlib.Path(snapshot).resolve()
         names, variables = ([f"./{file.name}"], {"ETCD_SNAPSHOT_FOLDER": str(file.parent)}) if snapshot else ([], {})
-        return self.compose("run", "--rm", "-T", *mounts, "admin", *arguments, *names, variables=variables, stdin=subprocess.DEVNULL, **options)
+        return self.compose("run", "--rm", "-T", *mounts, "etcd-admin", *arguments, *names, variables=variables, stdin=subprocess.DEVNULL, **options)
 
     def put_back(self, name: str, sources: dict[Place, pathlib.Path], **options: Any) -> subprocess.CompletedProcess:
         """Offers etcd-admin these data directories as what is kept under `name`, and has it put them back."""
@@ -136,7 +134,7 @@ class Containers:
         return output(["docker", "volume", "inspect", self.volume(place)]) is not None
 
     def is_blank(self, place: Place) -> bool:
-        """The service admin makes an empty volume for each member that has none."""
+        """The service etcd-admin makes an empty volume for each member that has none."""
         return not self.has_data(place) or self._owner(place) is None
 
     def _exists(self, place: Place) -> bool:
@@ -174,7 +172,7 @@ class Containers:
         for one in project.foreign:
             if one.service in self._services or not set(one.volumes).isdisjoint(map(self.volume, self.topology.places)):
                 sys.exit(f"the container {one.name} is from {one.file}, whose project is called {name} too, so nothing was done. "
-                         "Give this one another name: export ETCD_PROJECT=NAME")
+                         "Give this one another name: add ETCD_PROJECT=NAME to both .env and compose/.env")
         has_no_trace = not project.ours and not any(past.founding)
         if project.other_clone:
             past.note_shared()
@@ -298,7 +296,7 @@ class Containers:
         run(["docker", "kill", "--signal", "KILL", self.container(place)], stdout=subprocess.DEVNULL)
 
     def _save_kept(self, place: Place) -> None:
-        """What `admin restore` has kept in the member's volume may be the only copy."""
+        """What `etcd-admin restore` has kept in the member's volume may be the only copy."""
         if not self._exists(place) and not self.has_image():
             return say(f"without the image {self.topology.image}, nothing that etcd-admin has kept is saved from {self.volume(place)}")
         self._create(place)

@@ -104,16 +104,17 @@ def test_a_key_that_was_created_anew_is_kept(store, tmp_path, flag, changed, fro
     assert keys(report["keep"])[0] == "/app/anew"
 
 
-def test_a_comma_is_a_part_of_the_key_unless_only_the_parts_are_keys(store):
+def test_a_comma_or_a_quote_is_a_part_of_the_key(store):
     old = dict.fromkeys([b"/p/cn=ann,ou=ops", b"/p/cn=ann", b"/p/cn=bob", b'/p/"q"'], b"old")
     revision = store.put(old)
     store.put(dict.fromkeys(old, b"new"))
 
     def selected(pattern):
         return keys(store.report("undo", "--match", pattern, "--to", revision, "--dry-run")["change"])
-    assert selected("/p/cn=ann,ou=ops") == selected('"/p/cn=ann,ou=ops"') == selected("/p/*,ou=*") == ["/p/cn=ann,ou=ops"]
-    assert selected("/p/cn=ann,/p/cn=bob") == ["/p/cn=ann", "/p/cn=bob"] and selected('/p/"q"') == ['/p/"q"']
-    for words in (["--match=/p/cn=ann,ou=dev"], ["/p/", "--match=/p/cn=bob,**"], ["--match=/p/cn=bob", "--match=/p/cn=ann,/p/cn=eve"]):
+    assert selected("/p/cn=ann,ou=ops") == selected("/p/*,ou=*") == ["/p/cn=ann,ou=ops"]
+    assert selected('/p/"q"') == ['/p/"q"']
+    for words in (["--match=/p/cn=ann,ou=dev"], ["/p/", "--match=/p/cn=bob,**"], ["--match=/p/cn=bob,ou=dev"],
+                  ["--match=/p/cn=ann,/p/cn=bob"], ['--match="/p/cn=ann,ou=ops"']):
         assert "repeat --match" in store.run("undo", *words, "--to", revision, "--yes", status=1)
     printed = store.run("undo", "--match=/p/cn=ann,ou=ops", "--to", revision, "--yes")
     assert [key for key, value in store.pairs.items() if value == b"old"] == [b"/p/cn=ann,ou=ops"]
@@ -122,12 +123,11 @@ def test_a_comma_is_a_part_of_the_key_unless_only_the_parts_are_keys(store):
 
 
 @pytest.mark.parametrize("words", [
-    ["/app/", "--match=/app/db/*,/app/cache/*"], ["--match=/app/cache/*,/app/db/*"], ["--match=/app/db/*", "--match=/app/cache/*,/app/queue/*"]])
-def test_an_unused_pattern_of_a_list_gets_a_warning(store, words):
+    ["/app/", "--match=/app/db/*", "--match=/app/cache/*"], ["--match=/app/cache/*", "--match=/app/db/*"]])
+def test_an_unused_pattern_among_others_gets_a_warning(store, words):
     wanted = {b"/app/db/host": b"1", b"/app/db/a,b": b"2"}
     revision = store.put(wanted | {b"/app/cn=ann,ou=ops": b"3"})
     store.delete(b"/app/")
-    store.run("undo", '--match="/app/db/host,none"', "--to", revision, "--yes", status=1)
     assert 'matches "/app/cache/*"' in store.warnings("undo", *words, "--to", revision, "--yes")
     assert store.pairs == wanted
 

@@ -71,7 +71,7 @@ enum UndoCommand {
 
     private static func list(_ selection: UndoSelection, _ cluster: PatientClient, _ context: CommandContext) throws(ExitError) {
         do throws(ClientError) {
-            let changes = try selection.resolve { () throws(ClientError) in try RecentChanges(cluster, selection, limit: Int(context.int("limit"))) }
+            let changes = try RecentChanges(cluster, selection, limit: Int(context.int("limit")))
             if context.output.format == .json { Terminal.print(changes.json) } else { Terminal.print(changes.text) }
             if !changes.isFull {
                 // The keys that were meant may have been deleted a moment ago.
@@ -93,11 +93,10 @@ enum UndoCommand {
         _ earlier: @escaping (KeyRange, KeyPlan, KeyPlan.Visit) throws(ClientError) -> Void
     ) throws(ClientError) -> KeyPlan {
         let mode: KeyPlan.Mode = context.bool("only-missing") ? .onlyMissing : context.bool("keep-new") ? .keepNew(since: revision) : .exact
-        return try selection.resolve { () throws(ClientError) in
-            try KeyPlan.make(cluster, reading: selection.ranges[0].key, dropsLostLeases: context.bool("without-lease")) { plan throws(ClientError) in
-                for range in selection.ranges {
-                    try plan.compare(range, mode: mode, selects: selection.selects) { visit throws(ClientError) in try earlier(range, plan, visit) }
-                }
+        return try KeyPlan.make(cluster, reading: selection.ranges[0].key, dropsLostLeases: context.bool("without-lease")) {
+            plan throws(ClientError) in
+            for range in selection.ranges {
+                try plan.compare(range, mode: mode, selects: selection.selects) { visit throws(ClientError) in try earlier(range, plan, visit) }
             }
         }
     }

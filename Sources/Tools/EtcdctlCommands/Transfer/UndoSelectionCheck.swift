@@ -20,9 +20,9 @@ struct UndoSelectionCheck {
     /// `source` names the earlier state.
     func run(_ plan: KeyPlan, source: String) throws(ExitError) {
         let texts = emptyWords(in: "in the cluster or in \(source)")
-        if selection.unmet.contains(where: \.mayBeList) || !selection.hasSelected {
+        if !selection.hasSelected {
             // The keys may have been there in between, as when the same command has deleted them.
-            guard !selection.unmet.contains(where: \.mayBeList), let last = (try? RecentChanges(cluster, selection, limit: 1))?.lastRevision else {
+            guard let last = (try? RecentChanges(cluster, selection, limit: 1))?.lastRevision else {
                 throw ExitError(ExitError.Status.error, texts.map { $0.last == "?" ? $0 : $0 + "." }.joined(separator: " ") + " Nothing was changed.")
             }
             return Terminal.warn("no key is selected in the cluster or in \(source). The last one was deleted at revision \(last)")
@@ -80,7 +80,7 @@ struct UndoSelectionCheck {
                 let pattern = meant.map { KeyPattern.escaping($0) + ($0.last == Neighbours.slash ? "**" : "").utf8 }
                 return "no key \(place) matches \(quoted) as a whole"
                     + (selection.givenPrefixes.allSatisfy(\.isEmpty) ? "" : " and is under the prefix")
-                    + (word.mayBeList ? " (for several patterns, repeat --match)" : "")
+                    + (word.text.contains(UInt8(ascii: ",")) ? " (for several patterns, repeat --match)" : "")
                     + (pattern.flatMap { $0 == word.text ? nil : "; did you mean \(GoText.quote($0))?" } ?? "")
             }
         }

@@ -12,8 +12,6 @@ package final class UndoSelection {
 
         package let kind: Kind
         package let text: [UInt8]
-        /// A pattern with a comma outside of quotes.
-        package var mayBeList: Bool = false
     }
 
     package static let flags: [CommandFlag] = [
@@ -30,13 +28,11 @@ package final class UndoSelection {
     /// Empty if the patterns say where to look.
     package let givenPrefixes: [[UInt8]]
     /// In ascending order; none begins with another.
-    package private(set) var prefixes: [[UInt8]] = []
+    package let prefixes: [[UInt8]]
     /// The arguments that no key has fitted so far.
     package private(set) var unmet: [Word] = []
     package private(set) var hasSelected = false
-    /// A key that no pattern matches goes on with a comma after a text that one does, as `cn=ann,ou=ops` for `cn=ann`.
-    private var hasCutKey: Bool = false
-    private var patterns: [(word: Word, pattern: KeyPattern)] = []
+    private let patterns: [(word: Word, pattern: KeyPattern)]
     private let namespaces: [[UInt8]]
     private var neighbours: [Neighbours]
 
@@ -49,8 +45,8 @@ package final class UndoSelection {
     }
 
     package init(_ invocation: Invocation) throws(ExitError) {
-        // Quotes around the whole value keep its commas from separating, as in every list of etcdctl.
-        let texts = invocation.uses("match").flatMap { $0.first == "\"" && $0.last == "\"" ? CommandFlags.items($0) : [$0] }
+        // A comma or a quote is a part of the key. Names of namespaces have neither.
+        let texts = invocation.uses("match")
         namespaces = invocation.uses("kubernetes-namespace").flatMap {
             $0.utf8.split(separator: 0x2C, omittingEmptySubsequences: false).map(Array.init)
         }
@@ -74,52 +70,19 @@ package final class UndoSelection {
         }
         givenPrefixes = given
         neighbours = given.filter(Neighbours.endsInName).map { Neighbours(of: $0) }
-        use(texts.map { Word(kind: .pattern, text: Array($0.utf8), mayBeList: $0.contains(",") && invocation.uses("match").contains($0)) })
-    }
-
-    private func use(_ words: [Word]) {
-        patterns = words.map { ($0, KeyPattern($0.text)) }
-        let all = givenPrefixes.isEmpty ? patterns.map(\.pattern.prefix) : givenPrefixes
+        patterns = texts.map { (Word(kind: .pattern, text: Array($0.utf8)), KeyPattern(Array($0.utf8))) }
+        let all: [[UInt8]] = given.isEmpty ? patterns.map(\.pattern.prefix) : given
         prefixes = all.ordered { $0.lexicographicallyPrecedes($1) }.reduce(into: []) { kept, prefix in
             if kept.last.map(prefix.starts(with:)) != true { kept.append(prefix) }
         }
-        unmet = givenPrefixes.map { Word(kind: .prefix, text: $0) } + words + namespaces.map { Word(kind: .namespace, text: $0) }
-        (hasSelected, hasCutKey) = (false, false)
-    }
-
-    /// `scan` asks `selects` about all keys of the ranges. A comma in a pattern is a part of the key. If no key matches so, it separates patterns,
-    /// which takes a second scan. But where a part matches nothing and another cuts a key at its comma, the whole is taken for a mistyped key.
-    package func resolve<Result>(_ scan: () throws(ClientError) -> Result) throws(ClientError) -> Result {
-        let literal = try scan()
-        let before = (words: patterns.map(\.word), unmet: unmet, hasSelected: hasSelected)
-        let lists = unmet.filter(\.mayBeList)
-        let parts = lists.flatMap { CommandFlags.items(String(decoding: $0.text, as: UTF8.self)) }.map { Word(kind: .pattern, text: Array($0.utf8)) }
-        // A part that has no text of its own, or no beginning, would widen the selection.
-        func isTooWide(_ part: Word) -> Bool {
-            part.text.allSatisfy("*/".utf8.contains) || givenPrefixes.isEmpty && KeyPattern(part.text).prefix.isEmpty
-        }
-        guard !parts.isEmpty, !parts.contains(where: isTooWide) else { return literal }
-        use(before.words.filter { !lists.contains($0) } + parts)
-        do throws(ClientError) {
-            let split = try scan()
-            if !hasCutKey || !parts.contains(where: unmet.contains) { return split }
-        } catch {
-            guard error.known == .permissionDenied else { throw error }
-        }
-        use(before.words)
-        (unmet, hasSelected) = (before.unmet, before.hasSelected)
-        return literal
+        unmet = given.map { Word(kind: .prefix, text: $0) } + patterns.map(\.word) + namespaces.map { Word(kind: .namespace, text: $0) }
     }
 
     /// Requires a key under one of the prefixes.
     package func selects(_ key: [UInt8]) -> Bool {
         for index in neighbours.indices { neighbours[index].consider(key) }
         if !unmet.isEmpty { unmet.removeAll { fits(key, $0) } }
-        func matches(_ text: [UInt8]) -> Bool { patterns.contains { $0.pattern.matches(text) } }
-        guard patterns.isEmpty || matches(key) else {
-            if let comma = key.firstIndex(of: UInt8(ascii: ",")), matches(Array(key[..<comma])) { hasCutKey = true }
-            return false
-        }
+        guard patterns.isEmpty || patterns.contains(where: { $0.pattern.matches(key) }) else { return false }
         guard namespaces.isEmpty || namespaces.contains(where: { isKey(key, in: $0) }) else { return false }
         hasSelected = true
         return true

@@ -177,7 +177,7 @@ def test_nothing_is_pruned_by_a_get_of_a_part(store):
     assert store.pairs == {b"/app/a": b"1"}
 
 
-def test_a_get_of_another_cluster_prunes_with_a_warning(store):
+def test_a_get_of_another_cluster_prunes_only_with_a_confirmation(store):
     store.put({b"/app/a": b"1"})
     saved = json.loads(store.run("get", "/app/", "--prefix", "-w", "json"))
     with Store() as other:
@@ -186,7 +186,9 @@ def test_a_get_of_another_cluster_prunes_with_a_warning(store):
         for header in (saved["header"], other.report("get", "/app/")["header"]):
             revision = other.put({b"/app/surplus": b""})
             text = json.dumps(saved | {"header": header | {"revision": revision}}).encode()
-            assert "may have only some" in other.warnings("import", "-", "--source-prefix=/app/", "--prune", stdin=text)
+            words = ("import", "-", "--source-prefix=/app/", "--prune")
+            assert "add --whole-prefix" in other.run(*words, stdin=text, status=128) and other.revision == revision
+            other.run(*words, "--whole-prefix", stdin=text)
             assert other.pairs == store.pairs
 
 

@@ -39,15 +39,11 @@ package struct ImportFileCheck {
             }
             Terminal.warn(neighbours.text(lost.key))
         }
-        guard file.mayBePartial else { return }
-        let doubt: String = "\(name) may have only some of the keys under \(GoText.quote(place.old)), and --prune"
-        let loss: String = "\(KeyText.count(plan.deletions.count)) (first: \(KeyText.word(first.key)))"
-        switch file.origin == .get ? (try? coverage()) ?? .unknown : .partial {
-        case .whole: break
-        case .unknown: Terminal.warn("\(doubt) deletes \(loss); --whole-prefix confirms that it has every key that you want to keep")
-        case .partial:
-            throw .arguments("\(doubt) would delete \(loss). If it has every key that you want to keep, add --whole-prefix. Nothing was changed.")
-        }
+        guard file.mayBePartial, (try? isWhole()) != true else { return }
+        throw .arguments(
+            "\(name) may have only some of the keys under \(GoText.quote(place.old)), and --prune would delete "
+                + "\(KeyText.count(plan.deletions.count)) (first: \(KeyText.word(first.key))). "
+                + "If it has every key that you want to keep, add --whole-prefix. Nothing was changed.")
     }
 
     private func hadEmptyValues() throws(ClientError) -> Bool {
@@ -65,40 +61,32 @@ package struct ImportFileCheck {
         return true
     }
 
-    private enum Coverage { case whole, partial, unknown }
-
-    private func coverage() throws(ClientError) -> Coverage {
-        guard try isOfThisCluster() else { return .unknown }
-        do throws(ClientError) { return try coverage(at: file.revision) } catch {
+    /// False also if the history of this cluster cannot show it.
+    private func isWhole() throws(ClientError) -> Bool {
+        guard try isOfThisCluster() else { return false }
+        do throws(ClientError) { return try isWhole(at: file.revision) } catch {
             guard error.isCompacted else { throw error }
-            return try coverage(at: 0)
+            return try isWhole(at: 0)
         }
     }
 
     /// The file is partial if it lacks a key that existed when it was read.
-    private func coverage(at revision: Int64) throws(ClientError) -> Coverage {
+    private func isWhole(at revision: Int64) throws(ClientError) -> Bool {
         let pages: KeyPages = KeyPages(cluster, .prefix(place.old), at: revision)
-        let newest: Int64 = file.entries.lazy.map(\.modRevision).max() ?? 0
         var rest: ArraySlice<ExportFile.Entry> = file.entries[...]
-        var (confirmed, oldestLacking): (Int, Int64) = (0, .max)
+        var confirmed: Int = 0
         while let pair = try pages.next() {
             rest = rest.drop { oldName($0.key).lexicographicallyPrecedes(pair.key) }
             guard let entry = rest.first, oldName(entry.key) == pair.key else {
-                oldestLacking = min(oldestLacking, pair.createRevision)
+                if pair.createRevision <= file.revision { return false }
                 continue
             }
             // After a compaction, a key that was rewritten since still shows that it existed.
             let isRewritten: Bool = pair.modRevision > file.revision && pair.createRevision <= entry.modRevision
-            if isRewritten || pair.modRevision == entry.modRevision && pair.value == entry.value {
-                confirmed += 1
-            } else if pair.modRevision <= newest {
-                // Clusters that were started with the same flags have the same ID, and other histories.
-                return .unknown
-            }
+            if isRewritten || pair.modRevision == entry.modRevision && pair.value == entry.value { confirmed += 1 }
         }
-        if confirmed == file.entries.count { return oldestLacking <= file.revision ? .partial : .whole }
-        // With `--rev`, the keys are older than the answer.
-        return confirmed > 0 && oldestLacking <= newest ? .partial : .unknown
+        // Clusters that were started with the same flags have the same ID, and other histories.
+        return confirmed == file.entries.count
     }
 
     private func isOfThisCluster() throws(ClientError) -> Bool {

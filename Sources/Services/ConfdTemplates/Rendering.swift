@@ -47,9 +47,10 @@ final class Rendering {
 
     private var functions: [String: GoFunction] {
         var all = ["include": GoFunction(.string, rest: .any) { .string(try self.include($0[0].bytes, dot: $0.count > 1 ? $0[1] : .missing)) }]
-        for group in [keyFunctions, regexpFunctions, TextFunctions.all, DataFunctions.all, NumberFunctions.all, HostFunctions.all] {
+        for group in [keyFunctions, regexpFunctions, TextFunctions.all, DataFunctions.all, NumberFunctions.all, HostFunctions.all(shown: shown)] {
             all.merge(group) { $1 }
         }
+        if isForMetad { all["lookupIP"] = all["lookupIPV4"] }
         return isForMetad ? all.merging(MetadFunctions.all) { $1 } : all
     }
 

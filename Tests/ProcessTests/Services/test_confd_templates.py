@@ -218,6 +218,21 @@ def test_names_are_looked_up_and_sorted(confd):
         confd.check(table, prefix=names.prefix)
 
 
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root gives a program a DNS server of its own")
+@pytest.mark.parametrize("fault", ["down", "refuses", "refuses the search domain"])
+def test_a_lookup_without_an_answer_fails_and_does_not_show_a_value(confd, fault):
+    # The server knows the domain "test", and refuses all others.
+    name = "web.example" if fault == "refuses" else "web.test"
+    calls = ["lookupIP", "lookupIPV4", "lookupIPV6", "lookupSRV `http` `tcp`"]
+    table = {f"{{{{{call} `{name}`}}}}": f'the lookup of "{name}" failed: DNS server' for call in calls}
+    with contextlib.closing(Names()) as names:
+        if fault != "down":
+            names.serve()
+        if fault == "refuses the search domain":
+            names.settings.write_text(names.settings.read_text() + "search example\n")
+        confd.check_failures(table | {"{{lookupIP (printf `%x.example` (getv `/secret`))}}": 'of "<hidden>" failed'}, prefix=names.prefix)
+
+
 def test_encrypted_values_are_read_with_the_keyring(member, client, tmp_path):
     home = tmp_path / "g"
     home.mkdir(mode=0o700)

@@ -3,7 +3,8 @@ import EtcdPlatform
 import Glibc
 import GoTemplate
 
-/// The functions that ask the machine or DNS. As in confd, a look-up that fails gives an empty result.
+/// The functions that ask the machine or DNS. A lookup is empty only if the name or its records do not exist. Unlike in confd, any other
+/// failure fails the rendering, so that a file keeps its servers while DNS is down.
 enum HostFunctions {
     /// A result of `lookupSRV`.
     private struct Service: GoObject {
@@ -20,18 +21,19 @@ enum HostFunctions {
         }
     }
 
-    static var all: [String: GoFunction] {
+    /// `shown` gives a name for a message. The name may be the value of a key, and those are never logged.
+    static func all(shown: @escaping ([UInt8]) -> String) -> [String: GoFunction] {
         var all: [String: GoFunction] = [:]
         all["getenv"] = GoFunction(.string, rest: .string) { variable($0[0].bytes).map(GoValue.string) ?? ($0.count > 1 ? $0[1] : .string([])) }
         all["hostname"] = GoFunction { _ in .string(hostName()) }
         all["datetime"] = GoFunction { _ in .object(TemplateTime.now) }
         all["fileExists"] = GoFunction(.string) { .bool(fileExists($0[0].bytes)) }
-        all["lookupIP"] = GoFunction(.string) { addresses(of: $0[0].bytes, lengths: [4, 16]) }
-        all["lookupIPV4"] = GoFunction(.string) { addresses(of: $0[0].bytes, lengths: [4]) }
-        all["lookupIPV6"] = GoFunction(.string) { addresses(of: $0[0].bytes, lengths: [16]) }
-        all["lookupIfaceIPV4"] = GoFunction(.string) { .string(interfaceAddress($0[0].bytes, family: AF_INET)) }
-        all["lookupIfaceIPV6"] = GoFunction(.string) { .string(interfaceAddress($0[0].bytes, family: AF_INET6)) }
-        all["lookupSRV"] = GoFunction(.string, .string, .string) { try services($0.map { String(decoding: $0.bytes, as: UTF8.self) }) }
+        all["lookupIP"] = GoFunction(.string) { try addresses(of: $0[0].bytes, lengths: [4, 16], shown) }
+        all["lookupIPV4"] = GoFunction(.string) { try addresses(of: $0[0].bytes, lengths: [4], shown) }
+        all["lookupIPV6"] = GoFunction(.string) { try addresses(of: $0[0].bytes, lengths: [16], shown) }
+        all["lookupIfaceIPV4"] = GoFunction(.string) { .string(try interfaceAddress($0[0].bytes, family: AF_INET)) }
+        all["lookupIfaceIPV6"] = GoFunction(.string) { .string(try interfaceAddress($0[0].bytes, family: AF_INET6)) }
+        all["lookupSRV"] = GoFunction(.string, .string, .string) { try services($0.map { String(decoding: $0.bytes, as: UTF8.self) }, shown) }
         return all
     }
 
@@ -66,29 +68,43 @@ enum HostFunctions {
         return bytes(text)
     }
 
+    /// Waits for the lookup that `begin` starts.
+    private static func lookUp<Record>(
+        _ name: @autoclosure () -> String, advice: String = "", _ begin: (Resolver, @escaping (Result<[Record], ResolveError>) -> Void) -> Void
+    ) throws(GoFailure) -> [Record] {
+        guard let loop = try? EventLoop() else { throw GoFailure("no file descriptors are left; raise the limit") }
+        let resolver: Resolver = Resolver(loop, isStrict: true)
+        var outcome: Result<[Record], ResolveError> = .success([])
+        begin(resolver) { outcome = $0 }
+        resolver.wait()
+        do throws(ResolveError) { return try outcome.get() } catch {
+            throw GoFailure("the lookup of \(name()) failed: \(error.reason); check the servers and search domains in /etc/resolv.conf\(advice)")
+        }
+    }
+
     /// `lengths` are those of the wanted addresses in bytes.
-    private static func addresses(of name: [UInt8], lengths: [Int]) -> GoValue {
-        let found = name.isEmpty ? [] : (try? Resolver.resolveNow(String(decoding: name, as: UTF8.self), port: 0)) ?? []
+    private static func addresses(of name: [UInt8], lengths: [Int], _ shown: ([UInt8]) -> String) throws(GoFailure) -> GoValue {
+        guard !name.isEmpty else { return .strings([], isNil: true) }
+        let advice: String = lengths.count > 1 ? ". If they answer only for IPv4, use lookupIPV4" : ""
+        let found: [SocketAddress] = try lookUp(shown(name), advice: advice) { resolver, done in
+            resolver.addresses(of: String(decoding: name, as: UTF8.self), port: 0, ipv4: lengths.contains(4), ipv6: lengths.contains(16), done)
+        }
         let texts = found.map(\.hostBytes).filter { lengths.contains($0.count) }.map(text(ofAddress:))
         return .strings(TemplateKeys.sorted(texts), isNil: texts.isEmpty)
     }
 
     /// `parts` are the service, the protocol and the domain. Without the first two the domain is the whole name.
-    private static func services(_ parts: [String]) throws(GoFailure) -> GoValue {
-        guard let loop = try? EventLoop() else { throw GoFailure("no file descriptors are left; raise the limit") }
-        let resolver = Resolver(loop)
-        var records: [ServiceRecord] = []
-        resolver.services(parts[0].isEmpty && parts[1].isEmpty ? parts[2] : "_\(parts[0])._\(parts[1]).\(parts[2])") {
-            records = (try? $0.get()) ?? []
+    private static func services(_ parts: [String], _ shown: ([UInt8]) -> String) throws(GoFailure) -> GoValue {
+        let records: [ServiceRecord] = try lookUp(shown(Array(parts[2].utf8))) { resolver, done in
+            resolver.services(parts[0].isEmpty && parts[1].isEmpty ? parts[2] : "_\(parts[0])._\(parts[1]).\(parts[2])", done)
         }
-        resolver.wait()
         return .list(GoList(records.map(Service.init).ordered { $0.order < $1.order }.map(GoValue.object), of: Service.typeName))
     }
 
     /// The interface's first address of the family; empty if it has none.
-    private static func interfaceAddress(_ name: [UInt8], family: Int32) -> [UInt8] {
+    private static func interfaceAddress(_ name: [UInt8], family: Int32) throws(GoFailure) -> [UInt8] {
         var first: UnsafeMutablePointer<ifaddrs>?
-        guard unsafe getifaddrs(&first) == 0 else { return [] }
+        guard unsafe getifaddrs(&first) == 0 else { throw GoFailure("the network interfaces cannot be listed: error \(errno)") }
         defer { unsafe freeifaddrs(first) }
         // Where sockaddr_in and sockaddr_in6 have the address.
         let (offset, length) = family == AF_INET ? (4, 4) : (8, 16)

@@ -44,7 +44,6 @@ enum MetadFunctions {
         all["le"] = comparison { $0 <= $1 }
         all["gt"] = comparison { $0 > $1 }
         all["ge"] = comparison { $0 >= $1 }
-        all["lookupIP"] = HostFunctions.all["lookupIPV4"]
         return all
     }
 

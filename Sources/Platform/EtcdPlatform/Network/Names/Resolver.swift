@@ -58,7 +58,10 @@ package final class Resolver {
     let loop: EventLoop
     private var pending: [Subject: Pending] = [:]
 
-    package init(_ loop: EventLoop) { self.loop = loop }
+    /// Every question that stays unanswered fails the lookup, unless a later search domain has the name.
+    private let isStrict: Bool
+
+    package init(_ loop: EventLoop, isStrict: Bool = false) { (self.loop, self.isStrict) = (loop, isStrict) }
 
     deinit { for lookup in pending.values { lookup.end() } }
 
@@ -67,15 +70,23 @@ package final class Resolver {
 
     /// Calls `done` with at least one address, the best first, or with an error; at once when no DNS server has to be asked.
     package func resolve(_ name: String, port: UInt16, _ done: @escaping (Result<[SocketAddress], ResolveError>) -> Void) {
+        addresses(of: name, port: port) { outcome in
+            done(outcome.flatMap { $0.isEmpty ? .failure(ResolveError(name: name, reason: "no such host")) : .success($0) })
+        }
+    }
+
+    /// The same, but a name that does not exist has no addresses. DNS is asked only for the families that are wanted; /etc/hosts gives both.
+    package func addresses(
+        of name: String, port: UInt16, ipv4: Bool = true, ipv6: Bool = true, _ done: @escaping (Result<[SocketAddress], ResolveError>) -> Void
+    ) {
         if let address = SocketAddress(numericHost: name, port: port) { return done(.success([address])) }
         if let address = KnownHosts.address(of: name) { return done(.success([address.with(port: port)])) }
         let listed = HostsFile.current.addresses(of: name).map { DNSRecord.address($0) }
-        ask(Subject(name: name, kinds: [.ipv4, .ipv6]), listed: listed) { outcome in
+        ask(Subject(name: name, kinds: (ipv4 ? [.ipv4] : []) + (ipv6 ? [.ipv6] : [])), listed: listed) { outcome in
             done(
-                outcome.flatMap { records in
+                outcome.map { records in
                     let addresses = records.compactMap { if case .address(let address) = $0 { address.with(port: port) } else { nil } }
-                    guard !addresses.isEmpty else { return .failure(ResolveError(name: name, reason: "no such host")) }
-                    return .success(AddressOrder.sorted(addresses.uniqued { $0 }))
+                    return AddressOrder.sorted(addresses.uniqued { $0 })
                 })
         }
     }
@@ -121,8 +132,8 @@ package final class Resolver {
     private func ask(_ subject: Subject, _ done: @escaping (DNSExchange.Outcome) -> Void) {
         let lookup =
             pending[subject]
-            ?? Pending(on: loop) { [weak self, loop] in
-                DNSLookup(subject.name, subject.kinds, on: loop) { [weak self] outcome in self?.end(subject, outcome) }
+            ?? Pending(on: loop) { [weak self, loop, isStrict] in
+                DNSLookup(subject.name, subject.kinds, isStrict: isStrict, on: loop) { [weak self] outcome in self?.end(subject, outcome) }
             }
         guard let lookup else { return done(.success([])) }
         lookup.callers.append(done)

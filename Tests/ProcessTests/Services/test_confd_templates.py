@@ -163,7 +163,7 @@ def test_keys_are_listed_as_confd_lists_them(confd):
         "{{ls `/up/b`}} {{ls `/up/b/`}} {{ls `/up/a`}}": "[b c] [c] [a]",
         "{{ls `/u`}} {{ls `up`}} {{ls ``}} {{ls `/up//`}}": "[] [] [] [up]",
         "{{lsdir `/app`}} {{lsdir `/up/`}} {{lsdir `/up/b`}} {{lsdir `/up//`}}": "[db] [b] [] []",
-        "{{ls `/`}} {{lsdir `/`}}": "[secret top] []",
+        "{{ls `/`}} {{lsdir `/`}}": "[app app-2 secret top up] [app app-2 up]",
         "{{exists `/app/db`}} {{exists `/app/empty`}} [{{getv `/app/empty` `default`}}]": "false true []",
         "{{(gets `/up/?`).Len}} {{getvs `/up/?`}}": "4 [star v:5 y:2 z:1]",
     })  # fmt: skip

@@ -1,6 +1,7 @@
 import EtcdBase
 
-/// The keys that a template sees, sorted so that every look-up is a binary search. The results are those of confd's store, memkv.
+/// The keys that a template sees, sorted so that every look-up is a binary search. The results are those of confd's store, memkv,
+/// except that memkv lists no directories in the root.
 package struct TemplateKeys: Sendable {
     private let pairs: [(key: [UInt8], value: [UInt8])]
 
@@ -42,11 +43,10 @@ package struct TemplateKeys: Sendable {
 
     static func sorted(_ strings: [[UInt8]]) -> [[UInt8]] { strings.sorted { $0.compare($1.rawSpan) < 0 } }
 
-    /// Passes over the contents of each directory, whose `key` ends with a slash. In the root memkv finds no directories.
+    /// Passes over the contents of each directory, whose `key` ends with a slash.
     private func children(of path: [UInt8]) -> [(key: [UInt8], isDirectory: Bool)] {
         let clean = SlashPath.clean(path)
-        let isRoot = clean == [SlashPath.separator]
-        let prefix = isRoot ? clean : clean + [SlashPath.separator]
+        let prefix = clean == [SlashPath.separator] ? clean : clean + [SlashPath.separator]
         var children: [(key: [UInt8], isDirectory: Bool)] = []
         let range = indices(withPrefix: prefix)
         var index = range.lowerBound
@@ -54,7 +54,7 @@ package struct TemplateKeys: Sendable {
             let key = pairs[index].key
             if let slash = key[prefix.count...].firstIndex(of: SlashPath.separator) {
                 let directory = Array(key[...slash])
-                if !isRoot { children.append((directory, true)) }
+                children.append((directory, true))
                 index = indices(withPrefix: directory).upperBound
             } else {
                 if key.count > prefix.count { children.append((key, false)) }

@@ -24,8 +24,8 @@ package enum ConfdProgram {
                     name `confd`, the program follows confd 0.16 instead of its own stricter rules.
 
                     Flags may have one dash or two. Most can be set as an environment variable (--log-level is CONFD_LOG_LEVEL) or in
-                    confd.toml (log_level). A flag overrides the variable, and the variable overrides the file. Under the name `confd`, the
-                    file overrides most variables.
+                    confd.toml (log_level). A flag overrides the variable, and the variable overrides the file. Under the name `confd`, only
+                    CONFD_CLIENT_CAKEYS, CONFD_CLIENT_CERT and CONFD_CLIENT_KEY are read, and the file overrides them.
                     """,
                 examples: """
                     etcd-confd --backend etcdv3 --node 10.0.0.1:2379 --watch
@@ -40,13 +40,11 @@ package enum ConfdProgram {
         Signals.unblock()
         let settings: ConfdSettings
         let variables: Variables = Variables(ProcessEnvironment.all)
-        do throws(UsageError) { settings = try ConfdSettings.read(input, variables, followsOriginal: followsOriginal) } catch {
+        do throws(UsageError) { settings = try ConfdSettings(input, variables, followsOriginal: followsOriginal) } catch {
             return ServiceProgram.refuse(error)
         }
-        // Commands, the application and the template function getenv are not to see the login. A user of confd 0.16 may have the variable
-        // for a template instead.
-        let password: String = ConfdFlags.variable("password")
-        if !followsOriginal || settings.backend.kind.hasNodes && variables[password] == settings.backend.password { unsafe unsetenv(password) }
+        // Commands, the application and the template function getenv are not to see it. For confd 0.16 it is a variable like any other.
+        if !followsOriginal || settings.isFork { unsafe unsetenv(ConfdFlags.variable("password")) }
         // Before the logger starts its thread. Children of a process that ignores SIGCHLD leave no exit status.
         signal(SIGCHLD, SIG_DFL)
         if settings.task == .render { Signals.block(and: ConfdService.furtherSignals(settings)) }

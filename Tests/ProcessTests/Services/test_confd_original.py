@@ -62,34 +62,29 @@ def test_a_password_that_is_no_login_is_not_hidden(confd: Confd, strict: Confd) 
         assert file.read_text() == text
 
 
-def test_the_password_of_its_login_is_hidden(confd: Confd) -> None:
+def test_the_password_is_hidden_with_the_command_line_of_the_fork(confd: Confd) -> None:
     file = confd.resource("a", '[{{getenv "CONFD_PASSWORD"}}]', keys=["/a"], reload_cmd="env > ran")
     with Store("ours", "--bcrypt-cost=4") as store:
         store.run("user", "add", "root:pass-4711")
         store.run("auth", "enable")
-        confd.backend = ["-backend", "etcdv3", "-node", store.endpoint]
+        confd.backend = ["etcdv3", "-node", store.endpoint]
         confd.once(CONFD_USERNAME="root", CONFD_PASSWORD="pass-4711")
     assert file.read_text() == "[]" and "pass-4711" not in (confd.directory / "ran").read_text()
 
 
-@pytest.mark.parametrize("command", ["cp {{.dest}} 'ran'", 'cp "{{ .src }}" ran', ["cp", "{{.dest}}", "ran"]])
-def test_a_reload_command_can_name_its_file(confd: Confd, command: str | list[str]) -> None:
-    confd.resource("a", "text", reload_cmd=command)
-    confd.once()
-    assert (confd.directory / "ran").read_text() == "text"
-
-
-def test_resources_behind_a_link_to_a_directory_are_read(confd: Confd) -> None:
+def test_resources_behind_a_link_to_a_directory_are_not_read(confd: Confd, strict: Confd) -> None:
     file, folder = confd.resource("a", "text"), confd.directory / "conf.d"
     folder.rename(confd.directory / "shared")
     folder.mkdir()
     (folder / "link").symlink_to("../shared")
     confd.once()
+    assert not file.exists()
+    strict.once()
     assert file.read_text() == "text"
 
 
-def test_nothing_is_replaced_in_a_reload_command_that_has_the_braces_in_single_quotes(confd: Confd, strict: Confd) -> None:
-    file = confd.resource("a", "text", reload_cmd="echo '{{.dest}}' > ran")
+def test_nothing_is_replaced_in_a_reload_command(confd: Confd, strict: Confd) -> None:
+    file = confd.resource("a", "text", reload_cmd='echo "{{.dest}}" > ran')
     for program, text in ((confd, "{{.dest}}\n"), (strict, f"{file}\n")):
         program.once()
         assert (confd.directory / "ran").read_text() == text
@@ -163,16 +158,9 @@ def test_a_link_is_replaced_and_its_target_stays(confd: Confd) -> None:
     assert not link.is_symlink() and (link.read_text(), target.read_text()) == ("new", "old")
 
 
-def test_a_variable_counts_where_no_flag_or_file_has_the_setting(confd: Confd, strict: Confd) -> None:
+def test_the_variables_of_a_script_are_not_settings(confd: Confd, strict: Confd) -> None:
     file, variables = confd.resource("a", '{{getv "/shop"}}', keys=["/shop"]), {"SHOP": "1", "CONFD_PREFIX": "/other", "OTHER_SHOP": "2"}
-    assert "is ignored" not in confd.once(**variables) and file.read_text() == "2"
-    confd.once("-prefix", "/", **variables)
-    assert file.read_text() == "1"
-    own = confd.resource("b", '{{getv "/shop" ""}}', keys=["/shop"], prefix="/own")
-    assert "CONFD_PREFIX is ignored" in confd.once(OWN_SHOP="3", **variables) and (file.read_text(), own.read_text()) == ("2", "3")
-    confd.settings.write_text('prefix = "/"\n')
-    confd.once(**variables)
-    assert file.read_text() == "1"
+    assert "CONFD_PREFIX is ignored" in confd.once(**variables) and file.read_text() == "1"
     strict.once(**variables)
     assert file.read_text() == "2"
     confd.backend = ["env"]

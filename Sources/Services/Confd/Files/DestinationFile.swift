@@ -18,13 +18,12 @@ struct DestinationFile: Sendable {
     /// A link on the way whose owner is not root, this process or the file's owner. That user could point it at any file.
     let foreignLink: String?
 
-    /// confd replaces a link itself, and leaves its target alone. That needs a directory that it may write.
+    /// confd replaces a link itself, and leaves its target alone.
     init(_ resource: TemplateResource, _ settings: ConfdSettings) throws(FileError) {
         let given = resource.destination
         var (path, status) = (given, stat())
         var links: [(path: String, owner: UInt32)] = []
-        let replacesLink: Bool = unsafe settings.followsOriginal && access(Files.directory(of: given), W_OK) == 0
-        for _ in 0..<40 where !replacesLink {
+        for _ in 0..<40 where !settings.followsOriginal {
             var target = [CChar](repeating: 0, count: Int(PATH_MAX))
             let length = unsafe readlink(path, &target, target.count)
             guard length > 0 else { break }

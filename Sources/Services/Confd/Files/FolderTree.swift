@@ -7,7 +7,7 @@ enum FolderTree {
     /// In the order of the names. Leaves out what Emacs and macOS put beside a file.
     ///
     /// A Kubernetes volume is read through its links, and not through its inner directories. confd 0.16 follows no other link to a directory.
-    static func files(below directory: String, followsOriginal: Bool = false) throws(FileError) -> [String] {
+    static func files(below directory: String, followsOriginal: Bool) throws(FileError) -> [String] {
         try files(below: directory, followsOriginal, within: [])
     }
 

@@ -82,12 +82,12 @@ enum ConfdFlags {
     static let settable = backend + general
 
     /// The flags that have variables in confd 0.16. Its users' scripts may have others, such as CONFD_PREFIX, for their own purposes.
-    static let withVariableInOriginal: Set<String> = ["client-ca-keys", "client-cert", "client-key", "username", "password"]
+    static let withVariableInOriginal: Set<String> = ["client-ca-keys", "client-cert", "client-key"]
 
     /// The flags that confd 0.16 has too.
     static let inOriginal = withVariableInOriginal.union([
         "backend", "node", "file", "filter", "srv-domain", "srv-record", "scheme", "confdir", "config-file", "prefix", "onetime", "watch", "interval",
-        "noop", "sync-only", "keep-stage-file", "secret-keyring", "log-level",
+        "noop", "sync-only", "keep-stage-file", "secret-keyring", "log-level", "username", "password",
     ])
 
     static func hasNoEffect(_ name: String) -> Bool { ignored.contains { $0.name == name } }

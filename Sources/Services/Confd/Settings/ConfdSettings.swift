@@ -9,8 +9,8 @@ import TOML
 struct ConfdSettings: Sendable {
     enum Task { case render, checkConfig, validate, preflight }
     enum Mode: Equatable { case onetime, watch, interval(Interval) }
-    /// What the global prefix does to that of a resource. `giveWay`: it counts only for a resource without one.
-    enum PrefixRule { case replace, join, giveWay }
+    /// What the global prefix does to that of a resource.
+    enum PrefixRule { case replace, join }
 
     let task: Task
     let mode: Mode
@@ -65,23 +65,7 @@ struct ConfdSettings: Sendable {
         retryPauses.lowerBound.backedOff(times: failures - 1, upTo: retryPauses.upperBound)
     }
 
-    /// Under the name `confd`, a variable whose value is refused is taken for a script's own, unless confd 0.16 reads it too.
-    static func read(_ input: CommandInput, _ variables: Variables, followsOriginal: Bool) throws(UsageError) -> ConfdSettings {
-        do throws(UsageError) { return try ConfdSettings(input, variables, followsOriginal: followsOriginal) } catch {
-            let words: ArraySlice<String> = input.arguments.prefix(input.argumentsBeforeDashes ?? .max)
-            guard followsOriginal, words.allSatisfy({ BackendSettings.Kind(rawValue: $0) == nil }) else { throw error }
-            let added: [String] = ConfdFlags.settable.map(\.name).filter { !ConfdFlags.withVariableInOriginal.contains($0) }.map(ConfdFlags.variable)
-            let named: [Substring] = error.message.split { !$0.isUppercase && $0 != "_" }
-            guard let refused = added.first(where: { variables[$0] != nil && named.contains($0[...]) }) else { throw error }
-            var others: Variables = variables
-            others[refused] = nil
-            var settings: ConfdSettings = try read(input, others, followsOriginal: true)
-            settings.warnings.append("\(refused) is ignored: \(error.message)")
-            return settings
-        }
-    }
-
-    private init(_ input: CommandInput, _ variables: Variables, followsOriginal: Bool) throws(UsageError) {
+    init(_ input: CommandInput, _ variables: Variables, followsOriginal: Bool) throws(UsageError) {
         self.followsOriginal = followsOriginal
         var values = SettingValues()
         let count = input.argumentsBeforeDashes ?? input.arguments.count
@@ -94,15 +78,14 @@ struct ConfdSettings: Sendable {
         isFork = try Self.takeBackend(from: words[...], input.flags, into: &values)
         let isOriginalForm = followsOriginal && !isFork
         values.add(input.flags)
-        // A variable that confd 0.16 lacks comes after the file.
-        values.add(variables) { !isOriginalForm || $0 == "config-file" || ConfdFlags.withVariableInOriginal.contains($0) }
+        if !isOriginalForm { values.add(variables) }
         let file = values.text("config-file")
         if Files.stamp(file) != nil || errno != ENOENT {
             try values.add(try TOMLTable(file: file), of: file, known: ConfdFlags.settable, isOriginalForm: isOriginalForm)
         } else if values.isSet("config-file"), !file.isEmpty {
             warnings.append("\(values.describe("config-file")): there is no such file, so it is not read")
         }
-        values.add(variables)
+        if isOriginalForm { values.addAsOriginal(variables) }
         warnings += values.warnings
         if isOriginalForm { for name in ["check-cmd-timeout", "reload-cmd-timeout"] { values.supply(name, "0s", origin: "confd") } }
 
@@ -111,8 +94,7 @@ struct ConfdSettings: Sendable {
         backend = try BackendSettings(values, isFork: isFork, followsOriginal: followsOriginal, peers: variables["ETCDCTL_PEERS"])
         directory = values.nonEmpty("confdir") ?? "."
         prefix = values.text("prefix")
-        let implied: PrefixRule? = isOriginalForm && values.origin("prefix") == ConfdFlags.variable("prefix") ? .giveWay : nil
-        prefixRule = try values.choice("prefix-rule", ["": implied, "replace": .replace, "join": .join])
+        prefixRule = try values.choice("prefix-rule", ["": nil, "replace": .replace, "join": .join])
         keyringFile = values.nonEmpty("secret-keyring")
         (onlyResource, mockDataFile) = (values.nonEmpty("resource"), values.nonEmpty("mock-data"))
 

@@ -25,13 +25,6 @@ enum ResourceCommand: Hashable, Sendable {
         texts.contains { text in ["{{.src}}", "{{.dest}}"].contains { text.replacing(" ", with: "").contains($0) } }
     }
 
-    /// A line passes a template to another program in single quotes.
-    var withoutSingleQuoted: ResourceCommand {
-        guard case .line(let text) = self else { return self }
-        let parts: [Substring] = text.split(separator: "'", omittingEmptySubsequences: false)
-        return .line(stride(from: 0, to: parts.count, by: 2).map { parts[$0] }.joined())
-    }
-
     /// Each of its texts is a template, which has these fields and no keys.
     func expanded(_ fields: [String: String], name: String) throws(ConfdError) -> ResourceCommand {
         var results: [String] = []

@@ -39,7 +39,7 @@ struct ResourceFolder {
     private static func paths(_ settings: ConfdSettings) throws(StartError) -> [String] {
         if let name = settings.onlyResource { return [name.hasPrefix("/") ? name : settings.resourcesDirectory + "/" + name] }
         do throws(FileError) {
-            return try FolderTree.files(below: settings.resourcesDirectory).filter { $0.hasSuffix("toml") }
+            return try FolderTree.files(below: settings.resourcesDirectory, followsOriginal: settings.followsOriginal).filter { $0.hasSuffix("toml") }
         } catch {
             throw StartError("\(error)\(error.isNotFound ? " --confdir must name the directory that has conf.d and templates." : "")")
         }

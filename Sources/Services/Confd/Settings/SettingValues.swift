@@ -21,10 +21,18 @@ struct SettingValues {
         }
     }
 
-    mutating func add(_ variables: Variables, where counts: (String) -> Bool = { _ in true }) {
-        for flag in ConfdFlags.settable where counts(flag.name) {
+    mutating func add(_ variables: Variables, known: [CommandFlag] = ConfdFlags.settable) {
+        for flag in known {
             let variable: String = ConfdFlags.variable(flag.name)
             if let text = variables[variable] { supply(flag.name, text, origin: variable) }
+        }
+    }
+
+    /// Takes only the variables that confd 0.16 reads (config.go, `processEnv`).
+    mutating func addAsOriginal(_ variables: Variables) {
+        add(variables, known: ConfdFlags.backend.filter { ConfdFlags.withVariableInOriginal.contains($0.name) })
+        for flag in ConfdFlags.settable where !isSet(flag.name) && variables[ConfdFlags.variable(flag.name)] != nil {
+            warnings.append("\(ConfdFlags.variable(flag.name)) is ignored, as by confd 0.16; give -\(flag.name), or call this program etcd-confd")
         }
     }
 

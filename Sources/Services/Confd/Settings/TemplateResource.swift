@@ -81,11 +81,7 @@ struct TemplateResource: Sendable {
     private mutating func readKeys(_ table: inout ResourceTable, _ settings: ConfdSettings, isFork: Bool) throws(UsageError) {
         let own = try table.string("prefix") ?? ""
         let rule = settings.prefixRule ?? (isFork ? .join : .replace)
-        let global: String = rule == .giveWay && KeysPath(own) != KeysPath("/") ? "" : settings.prefix
-        if global != settings.prefix {
-            warnings.append("\(path): CONFD_PREFIX is ignored, because this resource has a prefix; --prefix-rule replace or join changes that")
-        }
-        let root: KeysPath = KeysPath(global.isEmpty || rule == .join ? global + "/" + own : global)
+        let root: KeysPath = KeysPath(settings.prefix.isEmpty || rule == .join ? settings.prefix + "/" + own : settings.prefix)
         prefix = root
         if settings.prefixRule == nil, !settings.prefix.isEmpty, KeysPath(own) != KeysPath("/") {
             let effect = rule == .join ? "is joined with" : "replaces"
@@ -111,11 +107,7 @@ struct TemplateResource: Sendable {
         do throws(ConfdError) {
             _ = try check?.expanded(fields, name: "check_cmd")
             // kelseyhightower/confd replaces nothing in it, so that its users may have braces there for another program.
-            if isFork || (!settings.followsOriginal && reload?.namesFile == true) {
-                reload = try reload?.expanded(fields, name: "reload_cmd")
-            } else if let command = reload, command.withoutSingleQuoted.namesFile {
-                reload = (try? command.expanded(fields, name: "reload_cmd")) ?? command
-            }
+            if isFork || (!settings.followsOriginal && reload?.namesFile == true) { reload = try reload?.expanded(fields, name: "reload_cmd") }
         } catch { throw UsageError("\(path): \(error)") }
         checkTimeout = try table.duration("check_cmd_timeout") ?? settings.checkTimeout
         reloadTimeout = try table.duration("reload_cmd_timeout") ?? settings.reloadTimeout

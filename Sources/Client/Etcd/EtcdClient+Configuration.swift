@@ -16,8 +16,6 @@ extension EtcdClient {
         public var timeout: Duration = .seconds(5) { didSet { conflictTimeout = timeout } }
         /// When `atomically` gives up: only after a timeout that the caller has set.
         private(set) var conflictTimeout: Duration?
-        /// The error that a cancelled task gets.
-        public var cancellation: CancellationStyle = .cancellationError
         /// How long one attempt to connect may take.
         public var connectTimeout = Duration.seconds(2)
         /// How often the endpoints are replaced by the client URLs that the members advertise; nil: never. Leave it off behind a proxy.

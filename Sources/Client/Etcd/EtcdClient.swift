@@ -108,7 +108,7 @@ public nonisolated(nonsending) func withEtcdClient<Result>(
         return result
     } catch {
         await client.close()
-        throw client.cancellation.untyped(error)
+        throw error.untyped
     }
 }
 

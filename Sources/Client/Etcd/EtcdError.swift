@@ -113,22 +113,13 @@ extension EtcdError {
     static func lost(_ why: String) -> EtcdError { EtcdError(.aborted, why, reason: .leaseLost, outcome: .unknown) }
 }
 
+extension Error {
+    /// The error for a call that is not declared with `throws(EtcdError)`: there, a cancelled task gets Swift's `CancellationError`.
+    var untyped: any Error { (self as? EtcdError)?.isCancellation == true ? CancellationError() : self }
+}
+
 extension EtcdClient {
-    /// What a cancelled task gets from the calls that are not declared with `throws(EtcdError)`, and from a loop over a watch.
-    public enum CancellationStyle: Sendable {
-        /// Swift's `CancellationError`.
-        case cancellationError
-        /// An ``EtcdError`` with ``EtcdError/isCancellation``, whose outcome says whether a write may have been applied.
-        case etcdError
-
-        func untyped(_ error: any Error) -> any Error {
-            self == .cancellationError && (error as? EtcdError)?.isCancellation == true ? CancellationError() : error
-        }
-    }
-
-    var cancellation: CancellationStyle { thread.configuration.cancellation }
-
     nonisolated(nonsending) func untyped<Value>(_ body: nonisolated(nonsending) () async throws -> Value) async throws -> Value {
-        do { return try await body() } catch { throw cancellation.untyped(error) }
+        do { return try await body() } catch { throw error.untyped }
     }
 }

@@ -88,7 +88,7 @@ extension Scenario {
         check(try await etcd.transaction(if: [.exists("n/a")]).succeeded)
         check(try await !abstract.transaction(if: [.exists("a")], else: [.get("a")]).succeeded)
 
-        try await cancellationStyles()
+        try await cancelledTasks()
         try await limitsOfAtomically()
 
         var attempts = 0
@@ -184,13 +184,8 @@ extension Scenario {
 }
 
 extension Scenario {
-    private func cancellationStyles() async throws {
-        var chosen: EtcdClient.Configuration = configuration
-        chosen.cancellation = .etcdError
+    private func cancelledTasks() async throws {
         for task in try await cancelledCalls(of: etcd) { await expectCancellation { try await task.value } }
-        try await withEtcdClient(chosen) { client in
-            for task in try await cancelledCalls(of: client) { check(await failure { try await task.value }.isCancellation) }
-        }
     }
 
     private func cancelledCalls(of etcd: EtcdClient) async throws -> [Task<Void, any Error>] {

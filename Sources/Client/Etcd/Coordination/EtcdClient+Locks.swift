@@ -17,7 +17,7 @@ extension EtcdClient {
         _ body: nonisolated(nonsending) (HeldLock) async throws -> Result
     ) async throws -> Result {
         let queue: LockQueue = LockQueue(try forLeases(), name.byteString, value: "", waitAtMost: waitAtMost)
-        return try await LentBody<HeldLock, BodyResult<Result>>.lend({ BodyResult(try await body($0)) }, cancellation) {
+        return try await LentBody<HeldLock, BodyResult<Result>>.lend({ BodyResult(try await body($0)) }) {
             try await queue.hold(timeToLive, $0)
         }
         .value
@@ -31,7 +31,7 @@ extension EtcdClient {
         _ body: nonisolated(nonsending) (HeldLock) async throws -> Result
     ) async throws -> Result {
         let queue: LockQueue = LockQueue(try forLeases(), election.byteString, value: value.byteString, waitAtMost: nil)
-        return try await LentBody<HeldLock, BodyResult<Result>>.lend({ BodyResult(try await body($0)) }, cancellation) {
+        return try await LentBody<HeldLock, BodyResult<Result>>.lend({ BodyResult(try await body($0)) }) {
             try await queue.hold(timeToLive, $0)
         }
         .value

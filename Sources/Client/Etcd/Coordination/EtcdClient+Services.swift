@@ -22,8 +22,7 @@ extension EtcdClient {
         let keeper = Task { await registration.keep(first) }
         let result: Swift.Result<Result, any Error>
         do {
-            let returned: BodyResult<Result> = try await LentBody<Void, BodyResult<Result>>.lend({ _ in BodyResult(try await body()) }, cancellation)
-            {
+            let returned: BodyResult<Result> = try await LentBody<Void, BodyResult<Result>>.lend({ _ in BodyResult(try await body()) }) {
                 try await registration.untilClosed($0)
             }
             result = .success(returned.value)

@@ -53,7 +53,6 @@ public struct AtomicUpdate: Sendable {
     static nonisolated(nonsending) func run<Result>(
         on client: any EtcdClientProtocol, timeout: Duration?, _ body: nonisolated(nonsending) (inout AtomicUpdate) async throws -> Result
     ) async throws -> Result {
-        let cancellation: EtcdClient.CancellationStyle = (client as? EtcdClient)?.cancellation ?? .cancellationError
         let began: Instant = Clock.now
         var (attempts, pauseMax): (Int, Interval) = (0, .zero)
         while true {
@@ -62,7 +61,7 @@ public struct AtomicUpdate: Sendable {
                 let result = try await body(&update)
                 if !update.isOutdated, try await update.commit() { return result }
             } catch {
-                guard update.isOutdated else { throw cancellation.untyped(error) }
+                guard update.isOutdated else { throw error.untyped }
             }
             attempts += 1
             pauseMax = min(attempts == 1 ? Clock.now - began : pauseMax.scaled(by: 2), .milliseconds(100))
@@ -71,7 +70,7 @@ public struct AtomicUpdate: Sendable {
                 throw EtcdError(
                     .deadlineExceeded, "other clients have changed the keys in each of \(attempts) attempts: try again, or give a longer timeout")
             }
-            do { try await Task.sleep(for: pause.duration) } catch { throw cancellation.untyped(EtcdError.cancelled) }
+            do { try await Task.sleep(for: pause.duration) } catch { throw CancellationError() }
         }
     }
 }

@@ -52,7 +52,7 @@ extension EtcdClient {
     public nonisolated(nonsending) func withLease<Result>(
         timeToLive: Duration = .seconds(10), _ body: nonisolated(nonsending) (LeaseID) async throws -> Result
     ) async throws -> Result {
-        try await LentBody<LeaseID, BodyResult<Result>>.lend({ BodyResult(try await body($0)) }, cancellation) { body in
+        try await LentBody<LeaseID, BodyResult<Result>>.lend({ BodyResult(try await body($0)) }) { body in
             try await forLeases().withTenure(timeToLive) { tenure in try await body(tenure.lease) }
         }.value
     }

@@ -21,19 +21,19 @@ final class LentBody<Input: Sendable, Value: Sendable>: @unchecked Sendable {
 
     /// `use` must not return while its argument runs.
     static func lend(
-        _ body: nonisolated(nonsending) (Input) async throws -> Value, _ cancellation: EtcdClient.CancellationStyle,
+        _ body: nonisolated(nonsending) (Input) async throws -> Value,
         isolation: isolated (any Actor)? = #isolation,
         to use: @Sendable (@escaping @Sendable (Input) async throws -> Value) async throws -> Value
     ) async throws -> Value {
         // Swift 6.2 crashes if `body` itself is made escaping. A closure runs on the actor if it captures `isolation`.
-        try await lend(to: use, cancellation, isolation: isolation) { input in
+        try await lend(to: use, isolation: isolation) { input in
             _ = isolation
             return try await body(input)
         }
     }
 
     private static func lend(
-        to use: @Sendable (@escaping @Sendable (Input) async throws -> Value) async throws -> Value, _ cancellation: EtcdClient.CancellationStyle,
+        to use: @Sendable (@escaping @Sendable (Input) async throws -> Value) async throws -> Value,
         isolation: isolated (any Actor)?, body: Body
     ) async throws -> Value {
         // The compiler would store the length of this file's path, and builds in two places would differ.
@@ -43,7 +43,7 @@ final class LentBody<Input: Sendable, Value: Sendable>: @unchecked Sendable {
             let lent: LentBody = LentBody(body)
             // The task may be released after this has returned.
             defer { lent.body = nil }
-            do { return try await use { try await lent.run($0) } } catch { throw cancellation.untyped(error) }
+            do { return try await use { try await lent.run($0) } } catch { throw error.untyped }
         }
         #sourceLocation()
     }

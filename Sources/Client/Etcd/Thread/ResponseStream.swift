@@ -113,6 +113,6 @@ extension EtcdClient {
                 do throws(ClientError) { response = try Response(answer: .success(piece)) } catch { throw EtcdError(error) }
                 try await take(response)
             }
-        } catch { throw cancellation.untyped(error) }
+        } catch { throw error.untyped }
     }
 }

@@ -13,7 +13,7 @@ import Synchronization
 ///
 /// An element has all changes that have arrived since the one before. When about 1 MiB waits for a slow reader, the watch stops receiving,
 /// and later continues where it was. Iteration throws ``WatchCanceled`` if the server cannot continue, mostly because of a compaction,
-/// the error of ``EtcdClient/CancellationStyle`` if the task is cancelled, and ``EtcdError`` if the client is closed.
+/// `CancellationError` if the task is cancelled, and ``EtcdError`` if the client is closed.
 ///
 /// The watch ends with ``cancel()``, or when nothing refers to it any more. Two tasks that iterate over it share its elements.
 public struct Watch: AsyncSequence, Sendable {
@@ -72,7 +72,7 @@ public struct Watch: AsyncSequence, Sendable {
             if let rest = watch.unread.takeAll() { return rest }
             switch watch.source {
             case .cluster(let feed, let namespace):
-                do { return try await next(of: feed, in: namespace) } catch { throw feed.thread.configuration.cancellation.untyped(error) }
+                do { return try await next(of: feed, in: namespace) } catch { throw error.untyped }
             case .test(let stream, _):
                 var responses = stream.makeAsyncIterator()
                 let response: WatchResponse? = try await responses.next()

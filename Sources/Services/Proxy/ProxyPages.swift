@@ -38,7 +38,6 @@ final class ProxyPages: HTTPService {
         // As in etcd: one proxy shows its own metrics there, the other those of a member.
         case "/metrics" where mode == .http: answerMetrics(stream)
         case "/metrics": reverse.forward(stream, request)
-        case "/health" where readCheck != nil && directory.usesOnlyReserves: answerHealth(stream, fault: "the members in --endpoints are down")
         case "/health" where isForScrapers || readCheck != nil: answerHealth(stream)
         case _ where isForScrapers: answer(stream, 404, "text/plain; charset=utf-8", "404 page not found\n")
         // A console takes these requests first.

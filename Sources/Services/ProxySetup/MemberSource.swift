@@ -75,7 +75,7 @@ package struct MemberSource: Sendable {
         }
         guard records != nil || !client.endpoints.isEmpty else { throw UsageError("--endpoints is empty: name at least one member") }
         self.isUpstreamCommand = isUpstreamCommand
-        followsIfAdvertised = !flags.isSet("endpoints-auto-sync-interval")
+        followsIfAdvertised = !isUpstreamCommand && !flags.isSet("endpoints-auto-sync-interval")
         refreshInterval = followsIfAdvertised ? .seconds(5) : flags.duration("endpoints-auto-sync-interval")
     }
 

@@ -43,7 +43,7 @@ package enum ProxyFlags {
     private static let connecting = [
         CommandFlag(
             "endpoints-auto-sync-interval", nil, .duration, "0s",
-            "how often to refresh the member list; 0: never; if not given: 5s, and voters missing from --endpoints are only a fallback"),
+            "how often to refresh the member list; 0: never; etcd-proxy without it: 5s, and voters not in --endpoints are a fallback"),
         CommandFlag("cacert", nil, .string, "", "CA file for verifying the members' certificates; also ETCD_PROXY_CACERT"),
         CommandFlag("cert", nil, .string, "", "certificate with which the proxy connects to members; also ETCD_PROXY_CERT"),
         CommandFlag("key", nil, .string, "", "private key of --cert; also ETCD_PROXY_KEY"),
@@ -109,7 +109,7 @@ package enum ProxyFlags {
             "reject web origins and public host names that are not listed; --enable-ui does so for browsers; also ETCD_PROXY_REFUSE_FOREIGN_SITES"),
     ]
 
-    /// `given`, with the flags that only the environment sets. A Compose file uses the variables, which an earlier build ignores. The gateway
+    /// `given`, with the flags that only the environment sets. The gateway
     /// has no use for those about the web, which a file may set for all modes.
     package static func completed(_ given: CommandFlags, _ environment: [(name: String, value: String)], isGateway: Bool = false) throws(UsageError)
         -> CommandFlags

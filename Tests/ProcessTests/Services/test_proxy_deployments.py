@@ -165,16 +165,16 @@ def test_a_proxy_for_one_member_shows_that_members_outage(clusters: Clusters) ->
         def started(command: str) -> list[EtcdProxy]:
             return [stack.enter_context(EtcdProxy(program, command, [own])).serve() for program in (paths.REFERENCE, paths.OURS)]
 
-        relays = started("grpc-proxy")
+        relays, gateways = started("grpc-proxy"), started("gateway")
         with_reserves = stack.enter_context(Proxy("grpc", [own.address])).start()
         until(lambda: "etcd_swift_proxy_members 3" in with_reserves.get("/proxy/metrics")[2], with_reserves.log_tail)
-        until(lambda: "etcd_swift_proxy_members 3" in http(relays[1].endpoint + "/proxy/metrics")[2], relays[1].log_tail)
         own.kill()
         until(lambda: with_reserves.get("/health")[0] == 200, with_reserves.log_tail)
         for proxy in (with_reserves, *relays):
             assert http(proxy.endpoint + "/metrics")[0] >= 500
         assert [http(proxy.endpoint + "/health")[0] for proxy in relays] == [503, 503]
-        until(relays[1].writes, "a reserve member takes the requests")
+        until(lambda: cluster.others(own)[0].put(b"k", b"v"), "the other members serve")
+        assert [proxy.writes() for proxy in (*relays, *gateways)] == [False] * 4
 
 
 @on_both

@@ -184,9 +184,6 @@ final class MemberDirectory: TimerHandler {
         return chosen.isEmpty ? given : chosen
     }
 
-    /// The members that the operator has chosen are down, and the voters that --endpoints omits have taken their place.
-    var usesOnlyReserves: Bool { !omitted.isEmpty && !members.contains { $0.state.takesCalls && isGiven($0.endpoint) } }
-
     /// It gets no calls even if no other member can take them. Calls that wait would reach a member before its first answer shows its history.
     func isBarred(_ endpoint: Endpoint, _ state: State) -> Bool {
         state == .stranger || (state == .unknown || state == .away) && sides.histories.mayBeOutdated(endpoint.text)

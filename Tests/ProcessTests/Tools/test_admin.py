@@ -88,7 +88,7 @@ def test_a_restore_stops_the_members_keeps_their_data_and_can_be_undone(admin, t
     call = method(iter([ahead]), timeout=PATIENCE)
     assert next(call).created and next(call).compact_revision > 0, "a client of the history that is gone lists anew"
     admin("discard", kept)
-    assert admin("kept").stdout == f"{second}: m1, m2, m3, m4\n"
+    assert re.fullmatch(f"{second}: m1, m2, m3, m4; .*revision.*\n", admin("kept").stdout)
     assert second in admin("put-back", kept, code=1).stderr
 
 

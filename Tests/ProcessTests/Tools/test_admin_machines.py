@@ -1,6 +1,7 @@
 """`etcd-admin` with one member on each machine: steps that are skipped, repeated, or run with the wrong file or on the wrong machine."""
 
 import os
+import re
 import shutil
 
 import grpc
@@ -80,7 +81,7 @@ def test_only_one_cluster_serves_at_each_step_of_a_restore_and_of_its_undo(machi
     machines.check_serve(b"saved")
 
     listed = machines.run(first, "kept")
-    assert listed.stdout == f"{machines.copy}: {first.name}\n" and "revision 3, 1 key" in listed.stderr
+    assert re.fullmatch(f"{machines.copy}: {first.name}; revision 3, 1 key.*\n", listed.stdout) and not listed.stderr
     for member in (third, first):
         machines.change(member, "put-back", machines.copy)
         assert "already has the data" in machines.run(member, "put-back", machines.copy).stdout
@@ -167,7 +168,7 @@ def test_a_copy_that_was_renamed_by_hand_is_listed_and_put_back(machines, snapsh
         (member.data / "member").rename(member.data / "member.before-restore-1")
         shutil.move(built / "member", member.data / "member")
     for member in machines.members:
-        assert machines.run(member, "kept").stdout == f"member.before-restore-1: {member.name}\n"
+        assert re.fullmatch(f"member.before-restore-1: {member.name}; .+\n", machines.run(member, "kept").stdout)
         machines.change(member, "put-back", "member.before-restore-1")
     machines.check_serve(b"later")
 

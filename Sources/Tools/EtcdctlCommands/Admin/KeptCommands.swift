@@ -15,9 +15,7 @@ enum KeptCommands {
         Command("kept", "List the data that restores have replaced") { invocation throws(ExitError) in
             let directories = try AdminContext(invocation, needsEndpoints: false).directories()
             for (name, members) in directories.kept {
-                // Scripts read the standard output, which has one line for each copy.
-                Terminal.print("\(name): \(members.joined(separator: ", "))\n")
-                Terminal.error("    \(directories.describe(kept: name))\n")
+                Terminal.print("\(name): \(members.joined(separator: ", ")); \(directories.describe(kept: name))\n")
             }
         }
     }

@@ -39,14 +39,9 @@ package final class ConsoleGate: RequestGate {
             return next?.admit(head, isSecure: isSecure) ?? Admission(answer: ConsolePages.notFound, bodyLimit: Self.shortBody)
         }
         var admission: Admission = admit(head, route, isSecure: isSecure)
-        admission.hasLoginOfProxy = Self.hasLoginOfProxy(head, route)
+        // The page leaves the field Authorization to a reverse proxy.
+        admission.hasLoginOfProxy = head.text(of: "authorization")?.hasPrefix("Basic ") == true
         return admission
-    }
-
-    /// The page leaves the field Authorization to a reverse proxy. Earlier pages had the login of the v2 API there.
-    private static func hasLoginOfProxy(_ head: borrowing RequestHead, _ route: ConsoleRoute) -> Bool {
-        if case .keysV2 = route, head.text(of: "x-etcd-login") == nil { return false }
-        return head.text(of: "authorization")?.hasPrefix("Basic ") == true
     }
 
     private func admit(_ head: borrowing RequestHead, _ route: ConsoleRoute, isSecure: Bool) -> Admission {

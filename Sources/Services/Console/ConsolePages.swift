@@ -142,7 +142,7 @@ package final class ConsolePages: HTTPService, TurnHandler {
         var request = request
         request.target = target
         // The page leaves the field Authorization to a reverse proxy.
-        let login: String? = request.header("x-etcd-login") ?? request.header("authorization")
+        let login: String? = request.header("x-etcd-login")
         // The page has been checked, and a member behind a proxy would refuse it. The session stays in this process.
         request.headers = request.headers.filter { ["content-type", "x-forwarded-for"].contains($0.name) }
         if let login, login != "none" {

@@ -337,7 +337,8 @@ def test_the_login_names_the_user_and_a_certificate_never_does(tmp_path):
         assert ask(member, "PUT", "/v2/auth/enable").status == 200
         assert ask(member, "DELETE", "/v2/auth/roles/guest").status == 200
         assert (ask(member, "GET", "/v2/keys/").status, get(member, "v2/keys/").status) == (200, 401)
-        assert get(member, "v2/keys/", {"Authorization": "Basic " + b64(b"root:root")}).status == 200
+        login = "Basic " + b64(b"root:root")
+        assert [get(member, "v2/keys/", {field: login}).status for field in ("X-Etcd-Login", "Authorization")] == [200, 403]
 
         for call, fields in (
             ("user/add", {"name": "root", "password": "root"}), ("user/grant", {"user": "root", "role": "root"}),

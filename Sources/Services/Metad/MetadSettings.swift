@@ -18,7 +18,7 @@ struct MetadSettings {
     private(set) var warnings: [String] = []
 
     static let flags: [CommandFlag] = [
-        CommandFlag("backend", nil, .string, "local", "where the metadata is kept: etcd (or etcdv3), or local for this process's memory"),
+        CommandFlag("backend", nil, .string, "local", "where the metadata is kept: etcd (or etcdv3), or local for memory; --nodes implies etcd"),
         CommandFlag("nodes", nil, .strings, "http://127.0.0.1:2379", "members of the etcd cluster; may be repeated"),
         CommandFlag("prefix", nil, .string, "", "key prefix under which the metadata is stored"),
         CommandFlag("group", nil, .string, "default", "instances of one group share their mappings and rules"),
@@ -100,11 +100,14 @@ struct MetadSettings {
     @_optimize(none)
     private mutating func readBackend(_ source: MetadOptions) throws(UsageError) {
         let flags = source.flags
-        guard flags.text("backend") != "local" else {
+        // Whoever says how to reach a cluster expects the metadata to be stored there.
+        let namesCluster: Bool = ["nodes", "username", "client_ca_keys", "client_cert"].contains { flags.isSet($0) && !flags.text($0).isEmpty }
+        let backend: String = namesCluster && !flags.isSet("backend") ? "etcd" : flags.text("backend")
+        guard backend != "local" else {
             if flags.isSet("nodes") { warnings.append("nodes has no effect with the backend local, which keeps nothing; set backend to etcd") }
             return
         }
-        guard ["etcd", "etcdv3", ""].contains(flags.text("backend")) else { throw source.mistake("backend", "use etcd, etcdv3 or local") }
+        guard ["etcd", "etcdv3", ""].contains(backend) else { throw source.mistake("backend", "use etcd, etcdv3 or local") }
         let nodes = source.list("nodes").isEmpty ? ["http://127.0.0.1:2379"] : source.list("nodes")
         guard !nodes.contains(where: { $0.contains("@") && !$0.hasPrefix("unix") }) else {
             throw UsageError("an address in nodes has a login; use basic_auth, username and password instead", status: 2)

@@ -312,3 +312,11 @@ def test_after_kills_and_compactions_it_equals_the_server(clusters, instances, k
         if number % 5 == 4 or number == KILLS - 1:
             until(is_equal, lambda: f"equality; the polls brought {json.dumps(follower.value)}\n{services[0].log_tail()}")
     assert follower.versions == sorted(set(follower.versions)), "a poll was answered without anything newer"
+
+
+@pytest.mark.parametrize("source", ["flag", "file"])
+def test_nodes_without_a_backend_store_the_metadata_in_the_cluster(member, client, tmp_path, source):
+    (tmp_path / "metad.yaml").write_text(f"nodes: [{member.endpoint}]\n")
+    with Metad(flags=["--nodes", member.address] if source == "flag" else ["--config", str(tmp_path / "metad.yaml")]) as metad:
+        metad.loaded().write("PUT", "/v1/data", {"zone": "north"})
+    assert [pair.value for pair in client.call("Range", key=b"/zone").kvs] == [b"north"]

@@ -7,6 +7,7 @@ import json
 
 import pytest
 
+from differences import DIFFERENCES
 from etcdtest.contract import table
 from etcdtest.pair import WITH_USERS, Pair, connect, context_of, http as ask
 from etcdtest.websocket import CLOSE, PING, PONG, TEXT, WebSocket
@@ -134,7 +135,7 @@ def test_bodies_that_are_no_request_or_more_than_one(gateways, body):
     gateways.post("/v3/kv/range", body)
 
 
-@pytest.mark.parametrize("field", ['"limit":"x"', '"limit":1.5', '"key":"Z"', '"key":7', '"keys_only":"true"', '"limit":1,"limit":2', '"sort_order":"UP"'])
+@pytest.mark.parametrize("field", ['"limit":"x"', '"limit":1.5', '"key":"Z"', '"key":7', '"keys_only":"true"', '"limit":1,"limit":2'])
 def test_values_of_another_kind(gateways, field):
     """The texts are the libraries' own."""
     answers = []
@@ -142,6 +143,14 @@ def test_values_of_another_kind(gateways, field):
         status, _, answer = ask(side.server.endpoint + "/v3/kv/range", "POST", ('{"key":"Zm9v",' + field + "}").encode())
         answers.append((status, json.loads(answer).get("code")))
     gateways.pair.same(field, *answers)
+
+
+def test_an_unknown_name_of_an_enumeration_is_refused(gateways):
+    expected = DIFFERENCES["an unknown name of an enumeration in JSON"]
+    body = json.dumps({"compare": [{"key": b64("k"), "result": "not_equal"}]}).encode()
+    reference, ours = (ask(side.server.endpoint + "/v3/kv/txn", "POST", body) for side in gateways.pair.sides)
+    assert (reference[0], (ours[0], json.loads(ours[2]).get("code"))) == (expected.reference, expected.ours), expected.reason
+    assert "NOT_EQUAL" in ours[2]
 
 
 def test_streams(gateways):

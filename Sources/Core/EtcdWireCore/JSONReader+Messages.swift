@@ -29,7 +29,7 @@ extension JSONReader {
         }
     }
 
-    /// False for null, and for an unknown name of an enumeration.
+    /// False for null.
     private mutating func value(of field: MessageSchema.Field, into out: inout ByteBuffer) throws(JSONError) -> Bool {
         var (number, text): (UInt64?, [UInt8]?)
         switch field.kind {

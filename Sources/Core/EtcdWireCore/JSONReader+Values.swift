@@ -75,13 +75,18 @@ extension JSONReader {
         return bytes
     }
 
-    /// A name or a number. Nil for null and for an unknown name: the gateway leaves the field unset.
+    /// A name or a number. Nil for null. An unknown name is an error, because the default in its place could invert a comparison.
     mutating func enumeration(_ names: NameTable) throws(JSONError) -> Int32? {
         switch try peek() {
         case UInt8(ascii: "n"):
             try literal("null")
             return nil
-        case UInt8(ascii: "\""): return names.value(of: String(decoding: try rawString(), as: UTF8.self))
+        case UInt8(ascii: "\""):
+            let start: Int = position
+            guard let value = names.value(of: String(decoding: try rawString(), as: UTF8.self)) else {
+                throw badValue("one of " + names.allNames.joined(separator: ", "), at: start)
+            }
+            return value
         case UInt8(ascii: "-"), UInt8(ascii: "0")...UInt8(ascii: "9"):
             guard let number = try integer("an enumeration value"), let magnitude = Int64(exactly: number.magnitude),
                 let value = Int32(exactly: number.isNegative ? -magnitude : magnitude)

@@ -20,6 +20,8 @@ struct NameTable {
         return nil
     }
 
+    var allNames: [String] { entries.map(\.name) }
+
     private var entries: [(name: String, value: Int32)] {
         text.description.split(separator: ",").compactMap { entry in
             let parts = entry.split(separator: "=")

@@ -18,9 +18,14 @@ import Testing
                 == .with {
                     $0.rangeEnd = [0]; $0.sortOrder = .ascend; $0.sortTarget = .mod
                 })
-        #expect(try range(#"{"sort_order":"SIDEWAYS","sort_target":99}"#) == .with { $0.sortTarget = .init(rawValue: 99) })
+        #expect(try range(#"{"sort_order":null,"sort_target":99}"#) == .with { $0.sortTarget = .init(rawValue: 99) })
         #expect(try put(#"{"k\u0065y":"Zg=="}"#) == .with { $0.key = [0x66] })
         #expect(try put("{}") == .init())
+    }
+
+    @Test func `an unknown name of an enumeration is an error`() {
+        #expect(throws: JSONError.self) { try range(#"{"sort_order":"ascend"}"#) }
+        #expect(throws: JSONError.self) { try Etcdserverpb.WatchCreateRequest(json: Array(#"{"filters":["NOPUT","NOGET"]}"#.utf8)) }
     }
 
     @Test func `whole numbers are accepted in any notation`() throws {

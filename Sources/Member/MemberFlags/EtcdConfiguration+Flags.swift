@@ -10,6 +10,7 @@ extension EtcdConfiguration {
         settings = flags
         featureGates = try FeatureGates(flags)
         setIdentity(flags)
+        try refuseComments(flags)
         setAddresses(flags)
         try setCluster(flags)
         try setDiscovery(flags)
@@ -35,6 +36,14 @@ extension EtcdConfiguration {
         initialClusterState = ClusterState(rawValue: flags.text("initial-cluster-state")) ?? .new
         forceNewCluster = flags.bool("force-new-cluster")
         strictReconfigurationCheck = flags.bool("strict-reconfig-check")
+    }
+
+    /// A comment in a value would select another directory, name or address. A member that already has its data there keeps starting.
+    private func refuseComments(_ flags: FlagSettings) throws(UsageError) {
+        for (name, refusal) in flags.flagsWithComments where !name.hasSuffix("password") {
+            let proofOfUse: String = ["data-dir", "wal-dir"].contains(name) ? flags.text(name) : dataDirectory + "/member"
+            if Files.stamp(proofOfUse) == nil { throw UsageError(refusal) }
+        }
     }
 
     private mutating func setAddresses(_ flags: FlagSettings) {

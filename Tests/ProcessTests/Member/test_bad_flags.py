@@ -122,3 +122,29 @@ def test_a_socket_file_in_use_is_not_removed(member, tmp_path):
         assert second.wait_exit() != 0
         assert "held.sock" in second.log(), second.log_tail()
         socket.socket(socket.AF_UNIX).connect(str(path))
+
+
+@pytest.mark.parametrize("name, value", [
+    ("DATA_DIR", "data  # note"), ("DATA_DIR", '"data" # note'), ("WAL_DIR", "log\t# fast"), ("NAME", "m1 # first"),
+    ("INITIAL_CLUSTER_TOKEN", "a # b"), ("LOG_OUTPUTS", "stderr # or a file"), ("ADVERTISE_CLIENT_URLS", "http://127.0.0.1:1 # here")])
+@pytest.mark.parametrize("reader", ["member", "systemd"])
+def test_a_comment_after_a_value_is_refused(tmp_path, name, value, reader):
+    (tmp_path / "settings").write_text(f"ETCD_{name}={value}\n")
+    variables = {"ETCD_ENVIRONMENT_FILE": "settings"} if reader == "member" else {f"ETCD_{name}": value}
+    ports = [f"--listen-peer-urls=http://127.0.0.1:{free_port()}", f"--listen-client-urls=http://127.0.0.1:{free_port()}"]
+    variables = {"ETCD_ADVERTISE_CLIENT_URLS": "http://127.0.0.1:1"} | variables
+    status, output = run(*ports, environment=variables, cwd=tmp_path)
+    assert status != 0 and f"ETCD_{name}" in output and "# " in output
+    assert [path.name for path in tmp_path.iterdir()] == ["settings"]
+
+
+@pytest.mark.parametrize("is_quoted", [False, True])
+def test_a_data_directory_may_have_a_number_sign_if_it_is_quoted_or_exists(tmp_path, is_quoted):
+    data = tmp_path / "data # one"
+    (tmp_path / "settings").write_text(f'ETCD_DATA_DIR="{data}"' if is_quoted else f"ETCD_DATA_DIR={data}")
+    if not is_quoted:
+        data.mkdir()
+    with Server(paths.OURS, flags=["--environment-file", str(tmp_path / "settings")]) as server:
+        server.data = data
+        server.start()
+        assert (data / "member").is_dir()

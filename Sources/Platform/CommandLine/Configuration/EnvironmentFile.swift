@@ -5,6 +5,8 @@
 struct EnvironmentFile {
     /// Each name once, with its last value.
     private(set) var variables: [String: String] = [:]
+    /// The file and line of each variable whose value ends in what a shell takes for a comment.
+    private(set) var commentPlaces: [String: String] = [:]
     private(set) var warnings: [String] = []
 
     private let path: String
@@ -41,6 +43,7 @@ struct EnvironmentFile {
         }
         if let doubt = read.doubt, read.isUnclosed || name.hasPrefix("ETCD_") { warnings.append("\(place): \(name): \(doubt)") }
         variables[name] = value
+        commentPlaces[name] = read.hasComment ? place : nil
     }
 
     // MARK: Values
@@ -48,6 +51,7 @@ struct EnvironmentFile {
     private struct Value {
         var bytes: [UInt8] = []
         var isUnclosed = false
+        var hasComment: Bool = false
         /// Where a shell would read something else.
         var doubt: String?
     }
@@ -65,7 +69,8 @@ struct EnvironmentFile {
         }
         var tail = unquoted()
         if isURLList { tail.removeAll { $0.isOne(of: "'\"") } }
-        if zip(tail, tail.dropFirst()).contains(where: { $0.isBlank && $1.isOne(of: "#") }) || !value.bytes.isEmpty && tail.starts(with: "#".utf8) {
+        value.hasComment = Self.hasComment(tail) || !value.bytes.isEmpty && tail.starts(with: "#".utf8)
+        if value.hasComment {
             value.doubt = "the text from # on is part of the value; a comment needs a line of its own"
         } else if tail.contains(where: { $0.isOne(of: "'\"") }), !tail.starts(with: "{".utf8) {
             value.doubt = "quotes inside the value are part of it; put them around the whole value"
@@ -73,6 +78,8 @@ struct EnvironmentFile {
         value.bytes += tail
         return value
     }
+
+    static func hasComment(_ unquoted: [UInt8]) -> Bool { zip(unquoted, unquoted.dropFirst()).contains { $0.isBlank && $1.isOne(of: "#") } }
 
     /// Up to the closing quote. A backslash escapes only what is special to a shell there, and joins lines.
     private mutating func doubleQuoted() -> [UInt8] {

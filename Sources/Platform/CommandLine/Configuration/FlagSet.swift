@@ -31,6 +31,8 @@ package struct FlagSet: Sendable {
         var settings = FlagSettings(byName)
         try readArguments(arguments, into: &settings)
         if settings.wantsHelp || settings.wantsVersion { return settings }
+        // systemd and Docker also leave a comment in the value, so the variables that they have read from a file are checked too.
+        for (name, value) in environment where EnvironmentFile.hasComment(Array(value.utf8)) { settings.commentPlaces[name] = "the environment" }
         var prepared = Variables(try withFile(environment, &settings))
         try prepare(&prepared, &settings)
         let variables = prepared.list
@@ -110,6 +112,7 @@ package struct FlagSet: Sendable {
         guard let path = path("environment-file", settings, environment), let prefix = environmentPrefix else { return environment }
         let file = try EnvironmentFile(path: path)
         for warning in file.warnings { settings.warn(warning) }
+        for name in file.variables.keys { settings.commentPlaces[name] = file.commentPlaces[name] }
         settings.isFileEmpty = !file.variables.contains { $0.key.hasPrefix(prefix + "_") && !$0.value.isEmpty }
         return environment.filter { file.variables[$0.name] == nil } + file.variables.map { (name: $0.key, value: $0.value) }
     }

@@ -23,6 +23,8 @@ package struct FlagSettings: Sendable {
     package internal(set) var warnings: [String] = []
     /// There is a file for settings, and it has none.
     package internal(set) var isFileEmpty = false
+    /// The source of each variable whose value ends in what a shell takes for a comment.
+    var commentPlaces: [String: String] = [:]
     /// They are those of a configuration file, where some defaults differ.
     package var isFromFile = false
     package internal(set) var wantsHelp = false
@@ -41,6 +43,17 @@ package struct FlagSettings: Sendable {
     mutating func set(_ name: String, _ setting: Setting) { settings[name] = setting }
 
     package func isSet(_ name: String) -> Bool { settings[name] != nil }
+
+    /// The flags that such variables have set, each with the message that refuses it.
+    package var flagsWithComments: [(name: String, refusal: String)] {
+        settings.keys.ordered().compactMap { name in
+            guard case .environment(let variable) = setting(name).origin, let place = commentPlaces[variable] else { return nil }
+            let refusal: String =
+                "\(place): \(variable) is \(GoText.quote(setting(name).text)), because the text from # on is part of the value. "
+                + "Put the comment on a line of its own. If the # belongs to the value, use the flag --\(name)"
+            return (name, refusal)
+        }
+    }
 
     /// True also if the default is given explicitly.
     package func hasDefault(_ name: String) -> Bool { setting(name).text == definitions[name]?.defaultText }

@@ -50,7 +50,15 @@ extension WALWriter {
             try file.sync()
             if !isInPlace { try Files.syncDirectory(temporary) }
         }
-        if isInPlace { try Files.rename(file.path, to: "\(directory)/\(name)") } else { try Files.rename(temporary, to: directory) }
+        do throws(FileError) {
+            if isInPlace { try Files.rename(file.path, to: "\(directory)/\(name)") } else { try Files.rename(temporary, to: directory) }
+        } catch {
+            guard !isInPlace, error.mayComeFromOpenFile else { throw error }
+            _ = consume file
+            try Files.rename(temporary, to: directory)
+            file = try FileDescriptor("\(directory)/\(name)", .write)
+            guard try file.lockExclusively() else { throw FileError("lock", file.path, code: EAGAIN) }
+        }
         if !unsafeNoSync {
             if isInPlace { try Files.syncDirectory(directory) }
             // The directory above a mount point may be one that cannot be synced.

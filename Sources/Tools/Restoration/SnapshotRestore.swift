@@ -157,16 +157,20 @@ package struct SnapshotRestore {
         try DataDirectory.write(parent.child, inMember: isInPlace ? member : building)
     }
 
-    private func complete(_ lock: borrowing FileDescriptor) throws(FileError) {
-        guard !isInPlace else {
-            // In one step, so that the note is there as long as the directory is.
-            try Files.rename(building, to: member + "/restored.tmp")
-            return try Files.removeTree(member + "/restored.tmp")
+    private func complete(_ lock: consuming FileDescriptor) throws(FileError) {
+        if !isInPlace {
+            if isLogApart { try Files.remove(logNote) }
+            try Files.remove(lock.path)
+            try Files.syncDirectory(building)
         }
-        if isLogApart { try Files.remove(logNote) }
-        try Files.remove(lock.path)
-        try Files.syncDirectory(building)
-        try Files.rename(building, to: member)
+        // In place, the directory leaves in one step, so that the note is there as long as the directory is.
+        let target: String = isInPlace ? member + "/restored.tmp" : member
+        do throws(FileError) { try Files.rename(building, to: target) } catch {
+            guard error.mayComeFromOpenFile else { throw error }
+            _ = consume lock
+            try Files.rename(building, to: target)
+        }
+        if isInPlace { try Files.removeTree(target) }
     }
 
     /// The store reports a write without disk space as an input/output error, so this adds how much space there was.

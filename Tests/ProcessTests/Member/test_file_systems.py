@@ -6,6 +6,7 @@ import subprocess
 import pytest
 
 from etcdtest import paths, utl
+from etcdtest.faultycalls import WindowsRenames
 from etcdtest.machine import mounted
 from etcdtest.rpc import Client
 from etcdtest.server import Server
@@ -128,3 +129,19 @@ def test_a_network_file_system_gets_a_warning(stopped, tmp_path):
     finally:
         stopped.kill()
         subprocess.run(["umount", "--lazy", stopped.data], check=True)
+
+
+@pytest.mark.parametrize("begins", ["new", "restored", "restored in place"])
+def test_a_directory_with_an_open_file_need_not_be_renamed(stopped, source, begins, tmp_path):
+    with WindowsRenames(tmp_path) as renames:
+        if begins == "restored in place":
+            (stopped.data / "member/wal").mkdir(parents=True)
+        if begins != "new":
+            member = ["--name", "default", "--initial-cluster", f"default={stopped.peer_url}", "--initial-advertise-peer-urls", stopped.peer_url]
+            utl.run(*renames.prefix, paths.OUR_UTL, "snapshot", "restore", source.snapshot, "--data-dir", stopped.data, *member)
+        stopped.prefix = renames.prefix
+        call(stopped.start(), "Put", key=b"written")
+        stopped.kill()
+        assert call(stopped.start(), "Range", key=b"a", range_end=b"z", count_only=True).count == 1 + (begins != "new")
+        stopped.stop()
+        utl.run(*renames.prefix, paths.OUR_UTL, "backup", "--data-dir", stopped.data, "--backup-dir", tmp_path / "copy")

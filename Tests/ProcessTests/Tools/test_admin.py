@@ -12,6 +12,7 @@ import types
 import pytest
 
 from etcdtest import paths, utl
+from etcdtest.faultycalls import WindowsRenames
 from etcdtest.pair import http
 from etcdtest.rpc import watch
 from etcdtest.server import Server, free_port
@@ -336,3 +337,12 @@ def test_a_restore_can_keep_the_current_members_and_refuses_to_leave_one_out(adm
     admin.restart(*three.members)
     assert added.get(b"key") == b"saved"
     assert {(one.name, one.isLearner) for one in added.call("MemberList").members} == {(member.name, False) for member in three.members}
+
+
+def test_a_restore_works_where_a_directory_with_an_open_file_cannot_be_renamed(admin, three, tmp_path):
+    snapshot = admin.save(three.any())
+    three.any().put(b"key", b"later")
+    with WindowsRenames(tmp_path) as renames:
+        utl.run(*renames.prefix, *admin.command("restore", snapshot))
+    admin.restart(*three.members)
+    assert three.any().get(b"key") == b"saved"

@@ -12,8 +12,10 @@ import Storage
 package final class DataReplacement {
     package let directories: MemberDirectories
     package let names: [String]
-    /// Locked: against another restore, to ask the members to stop, and the members' own locks once they have stopped.
+    /// Locked: against another restore, and to ask the members to stop.
     private var held: [HeldFile] = []
+    /// The members' own locks, once they have stopped.
+    private var dataLocks: [String: [HeldFile]] = [:]
     private var claimed: [String] = []
     /// The kept copy that is moved into place instead of the staged data.
     var movedCopy: String?
@@ -93,7 +95,7 @@ package final class DataReplacement {
         for name in names {
             while true {
                 if let locks = try reported({ try lockData(name) }) {
-                    held += locks
+                    dataLocks[name] = locks
                     break
                 }
                 guard Clock.now < limit else {
@@ -153,7 +155,14 @@ package final class DataReplacement {
         let folder = "\(directories.keptFolder(name))/\(kept)"
         try Files.makeDirectories(folder)
         for path in [directories.keptFolder(name), folder] { try directories.owner?.take(path) }
-        if try Files.kind(member(name)) != nil { try Files.rename(member(name), to: folder + "/member") }
+        if try Files.kind(member(name)) != nil {
+            do throws(FileError) { try Files.rename(member(name), to: folder + "/member") } catch {
+                guard error.mayComeFromOpenFile else { throw error }
+                // The marks still keep the member from starting.
+                dataLocks[name] = nil
+                try Files.rename(member(name), to: folder + "/member")
+            }
+        }
         try Files.syncDirectory(folder)
         let source: String = movedCopy.map { directories.keptData(name, $0) } ?? staging(name) + "/member"
         if try Files.kind(source) != nil { try Files.rename(source, to: member(name)) }

@@ -1,4 +1,6 @@
-"""A voter is added to a single member, and does not start (etcd 3505)."""
+"""A voter is added to a single member, and does not start (etcd 3505). Members are given different lists of peers."""
+
+import json
 
 import pytest
 
@@ -36,3 +38,17 @@ def test_a_voter_that_starts_late_gets_all_writes_and_is_needed_from_then_on(clu
     patiently(lambda: first.put(b"both", b"2"))
     second.kill()
     until(lambda: first.call("Status").leader == 0, "the first has no quorum")
+
+
+def test_different_lists_of_peers_give_the_log_record_that_hydra_matches(clusters):
+    cluster = clusters("ours", "ours", start=False)
+    first, second = cluster.members
+    listed = f"{first.name}={first.peer_url},{second.name}={second.peer_url},third=http://127.0.0.1:{free_port()}"
+    for member, peers in ((first, listed.rpartition(",")[0]), (second, listed)):
+        member.initial_cluster = peers
+        member.spawn()
+
+    def records():
+        lines = [json.loads(line) for member in cluster.members for line in member.log().splitlines() if line.endswith("}")]
+        return {(line["level"], line["msg"]) for line in lines}
+    until(lambda: ("error", "request sent was ignored due to cluster ID mismatch") in records(), first.log_tail)

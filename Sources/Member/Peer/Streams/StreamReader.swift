@@ -232,15 +232,27 @@ final class StreamReader: HTTP1ClientHandler, TimerHandler {
             warnOnce("request sent was ignored by remote peer due to server version incompatibility", text)
             dialFailed(connection, text)
         case 412 where text == "cluster ID mismatch":
-            warnOnce("request sent was ignored by remote peer due to cluster ID mismatch", text)
+            if warnOnce("request sent was ignored by remote peer due to cluster ID mismatch", text) { logClusterMismatch() }
             dialFailed(connection, text)
         case 412: dialFailed(connection, "unhandled error \"\(text)\" when precondition failed")
         default: dialFailed(connection, "unhandled http status \(status) (\(text.prefix(200)))\(connection.proxyNote)")
         }
     }
 
-    private func warnOnce(_ message: String, _ error: String) {
-        guard lastWarning != message else { return }
+    /// Programs that run etcd as a child, such as Cardano's Hydra, match the level and the message of this record exactly.
+    private func logClusterMismatch() {
+        transport.logger.error(
+            "request sent was ignored due to cluster ID mismatch",
+            [
+                "remote-peer-id": "\(link.id.hex)", "remote-peer-cluster-id": "\(response?.header("x-etcd-cluster-id") ?? "")",
+                "local-member-cluster-id": "\(transport.identity.clusterID.hex)",
+            ])
+    }
+
+    /// Returns whether it has logged the message.
+    @discardableResult
+    private func warnOnce(_ message: String, _ error: String) -> Bool {
+        guard lastWarning != message else { return false }
         lastWarning = message
         transport.logger.warn(
             message,
@@ -250,5 +262,6 @@ final class StreamReader: HTTP1ClientHandler, TimerHandler {
                 "remote-peer-cluster-id": "\(response?.header("x-etcd-cluster-id") ?? "")",
                 "remote-peer-server-version": "\(response?.header("x-server-version") ?? "")", "error": "\(error)",
             ])
+        return true
     }
 }

@@ -45,7 +45,18 @@ struct BackupChoice {
     }
 
     func refuseRivals(of cluster: ClusterID, in backups: [Backup], by end: Int64) throws(BackupFailure) {
-        let rivals = Self.rivals(of: cluster, in: backups, by: end)
+        try refuse(Self.rivals(of: cluster, in: backups, by: end), of: cluster)
+    }
+
+    /// Between two backups, only the recorded changes show that another cluster has continued beside this one.
+    func refuseRivals(of cluster: ClusterID, recording catalogue: Catalogue, by end: Int64) throws(BackupFailure) {
+        guard let first = catalogue.backups.of(cluster).first else { return }
+        let others: Set<ClusterID> = Set(catalogue.backups.filter { $0.seconds <= end && $0.cluster != cluster }.map(\.cluster))
+        try refuse(
+            others.filter { other in catalogue.files.contains { $0.cluster == other && $0.until / 1000 > first.seconds } }.ordered(), of: cluster)
+    }
+
+    private func refuse(_ rivals: [ClusterID], of cluster: ClusterID) throws(BackupFailure) {
         guard rivals.isEmpty else {
             let ids = ([cluster] + rivals).map(\.hex).joined(separator: " or ")
             throw BackupFailure(

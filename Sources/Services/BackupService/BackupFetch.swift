@@ -51,6 +51,9 @@ final class BackupFetch {
 
     /// `scratch` is a directory for files that go with this process.
     func fill(_ copy: BackupCopy, from first: [RestorePoint], scratch: String) throws(BackupFailure) -> Made {
+        if choice.moment.isEmpty, recording.isEmpty {
+            try EmptyStartCheck(catalogue: try storage.catalogue(), choice: choice, reader: reader, scratch: scratch).run(for: first[0])
+        }
         for attempt in 0..<Self.attemptsMax {
             guard var made = try fill(copy, fromBestOf: attempt == 0 ? first : try choose(), scratch) else { continue }
             made.warnings += damaged.values.ordered().map { "\($0); the copy was made without it" }

@@ -31,6 +31,7 @@ enum StoredBackups {
             followed, and a FIFO or device is written to directly. The copy is never compressed or encrypted.
 
             Without --at, the newest backup is fetched. A date from before a restore selects a backup of the earlier cluster.
+            If the cluster has recently started again without its data, the command fails and lists the choices.
 
             If etcd-backup --continuous has recorded changes, the copy holds the state at exactly the requested second or revision.
             Without --at, it holds the newest recorded state. A time that falls in a gap in the recording is rejected.

@@ -42,7 +42,7 @@ def flip(path) -> None:
     path.write_bytes(content)
 
 
-@pytest.mark.parametrize("loss", ["empty", "overtaken", "deleted", "replaced", "bumped"])
+@pytest.mark.parametrize("loss", ["empty", "overtaken", "deleted", "replaced", "bumped", "restored"])
 def test_the_last_backup_before_a_loss_stays(loss, member, client, folder, copy, tmp_path):
     put(client, b"first")
     snapshot = save(member, tmp_path / "snapshot.db")
@@ -57,13 +57,17 @@ def test_the_last_backup_before_a_loss_stays(loss, member, client, folder, copy,
         for number in range(9):
             put(client, b"other%d" % number)
     else:
-        other = come_back(member, *((snapshot, "--bump-revision", 1000, "--mark-compacted") if loss == "bumped" else ()))
+        source = {"bumped": (snapshot, "--bump-revision", 1000, "--mark-compacted"), "restored": (snapshot, "--bump-revision", 0)}
+        other = come_back(member, *source.get(loss, ()))
         for number in range(0 if loss == "empty" else 9):
             put(other, b"other%d" % number)
     assert "a new history begins" in once(member, folder, *TIGHT)
     assert "new history" not in once(member, folder, *TIGHT)
     assert [one.get("beginsHistory") for one in listed("--to", folder)] == [None, True, None]
-    assert f"--at {good['name']}" in run("fetch", "--to", folder, copy).stderr
+    began_empty = loss in ("empty", "overtaken")
+    assert f"--at {good['name']}" in run("fetch", "--to", folder, copy, code=int(began_empty)).stderr
+    assert copy.exists() != began_empty
+    assert fetched(folder, copy, "now") == hash_of(Client(member.address))
     assert fetched(folder, copy, good["name"]) == wanted
     with Backup(member.address, folder) as service:
         service.start()
@@ -96,13 +100,28 @@ def test_a_damaged_backup_does_not_take_the_place_of_a_whole_one(member, client,
     assert fetched(folder, copy, whole["name"]) == wanted
 
 
-def test_fetch_names_the_cluster_that_had_another_id(member, client, folder, copy):
+@pytest.mark.parametrize("is_restored", [False, True])
+def test_fetch_names_the_cluster_that_had_another_id(is_restored, member, client, folder, copy, tmp_path):
     put(client, b"key")
     once(member, folder)
     earlier = client.call("Status").header.cluster_id
     with Server(paths.OURS) as other:
+        if is_restored:
+            restore(paths.OUR_UTL, save(member, tmp_path / "snapshot.db"), other)
         once(other.start(), folder)
-    assert f"take --cluster {earlier:x}" in run("fetch", "--to", folder, copy).stderr
+        newest = Client(other.address).call("Status").header.cluster_id
+    assert f"take --cluster {earlier:x}" in run("fetch", "--to", folder, copy, code=int(not is_restored)).stderr
+    assert not run("fetch", "--to", folder, "--cluster", f"{newest:x}", copy).stderr
+
+
+def test_recorded_changes_show_that_the_original_continues_beside_its_copy(member, client, recorder, folder, copy, tmp_path):
+    put_stored(client, recorder, b"before")
+    with Server(paths.OURS) as staging:
+        restore(paths.OUR_UTL, save(member, tmp_path / "snapshot.db"), staging)
+        once(staging.start(), folder)
+    next_second()
+    put_stored(client, recorder, b"after")
+    assert "select a cluster with --cluster" in run("fetch", "--to", folder, copy, code=1).stderr
 
 
 @pytest.mark.parametrize("is_encrypted", [False, True])

@@ -21,12 +21,7 @@ enum HistoryCheck {
 
     /// Why a `new` snapshot is no later state of what the last one has; nil if nothing says so. `earlier` is nil if that one cannot be read.
     static func objection(to last: Backup, _ earlier: SnapshotOutline?, _ new: SnapshotOutline) -> String? {
-        guard new.revision >= last.revision else { return "the revision went back from \(last.revision) to \(new.revision)" }
-        if let earlier {
-            if let found = new.keys[last.revision], earlier.keys[last.revision]?.agrees(with: found) != true { return otherKeys(at: last.revision) }
-            if new.users / 2 < earlier.users / 2 { return "users and roles are back in an earlier state" }
-            if hasNewLog(new, since: last.revision, idleEntries: saturatingDifference(earlier.appliedIndex, last.revision)) { return newLog }
-        }
+        if let reason = discontinuity(after: last, earlier, new) { return reason }
         let left = new.keys[new.revision]?.lastingKeys ?? 0
         guard let before = (earlier ?? new).keys[last.revision]?.lastingKeys else {
             return left == 0 ? "no keys without a lease are left, and the last backup cannot be read to see whether it has any" : nil
@@ -35,7 +30,19 @@ enum HistoryCheck {
         return left * 2 < before ? "of \(before) keys without a lease, \(left) are left" : nil
     }
 
-    /// The same for the last file of a recording.
+    /// The objections that no deletion can explain.
+    static func discontinuity(after last: Backup, _ earlier: SnapshotOutline?, _ new: SnapshotOutline) -> String? {
+        guard new.revision >= last.revision else { return "the revision went back from \(last.revision) to \(new.revision)" }
+        guard let earlier else { return nil }
+        if let found = new.keys[last.revision], earlier.keys[last.revision]?.agrees(with: found) != true { return otherKeys(at: last.revision) }
+        if new.users / 2 < earlier.users / 2 { return "users and roles are back in an earlier state" }
+        return hasNewLog(new, since: last.revision, idleEntries: saturatingDifference(earlier.appliedIndex, last.revision)) ? newLog : nil
+    }
+
+    /// Upstream members note no restore. But in a cluster that began empty, each revision after the first has an entry in the log.
+    static func wasRestored(_ snapshot: SnapshotOutline) -> Bool { snapshot.hasDescent || snapshot.appliedIndex < snapshot.revision - 1 }
+
+    /// The same as `objection` to a backup, for the last file of a recording.
     static func objection(to end: ChangeFile, _ new: SnapshotOutline) -> String? {
         guard new.revision >= end.last else { return "the revision went back from \(end.last) to \(new.revision)" }
         if end.digest != 0, new.keys[end.last]?.has(number: end.digest) == false { return otherKeys(at: end.last) }

@@ -19,7 +19,7 @@ struct RestorePoint {
     var warnings: [String] = []
 
     /// For so long after a break, whoever takes the newest state is told of the earlier history.
-    private static let recentBreakSeconds: Int64 = 7 * 86_400
+    static let recentBreakSeconds: Int64 = 7 * 86_400
 
     /// `revision:5123`, also with `rev`, and with `=` or a space. Nil if the text means no revision. A bare number could be a date.
     static func revision(in text: String) throws(BackupFailure) -> Int64? {
@@ -45,6 +45,7 @@ struct RestorePoint {
         if let revision = try revision(in: choice.moment) { return try all(at: revision, choice, catalogue, breaks) }
         if let named = Backup(name: choice.moment, bytes: 0) { return [try RestorePoint(named, choice, catalogue)] }
         var point = try RestorePoint(choice, catalogue, breaks)
+        try choice.refuseRivals(of: point.snapshot.cluster, recording: catalogue, by: point.moment?.seconds ?? choice.now)
         try point.checkReplacement(choice, catalogue, breaks)
         point.warn(choice, catalogue, breaks)
         return [point]
@@ -184,7 +185,7 @@ struct RestorePoint {
             choice.now - other.seconds < Self.recentBreakSeconds
         {
             warnings.append(
-                "the cluster has had a new id since \(other.time), as after a restore or a loss of all data, or a copy of the cluster writes its "
+                "the cluster has had a new id since \(other.time), as after a restore, or a copy of the cluster writes its "
                     + "backups here too; for the state before, take --cluster \(other.cluster.hex)")
         }
         guard isNewest else { return }
@@ -194,14 +195,18 @@ struct RestorePoint {
             warnings.append("changes up to revision \(file.last) are recorded, but no backup leads to them; this is the backup of \(snapshot.time)")
         }
         guard let mark = breaks.last(where: { $0.isCertain && $0.cluster == snapshot.cluster }), choice.now - mark.seconds < Self.recentBreakSeconds,
-            let end = catalogue.end(before: mark, among: catalogue.periods)
+            let way = Self.lastState(before: mark, in: catalogue)
         else { return }
-        let period = end.periods.filter { $0.until / 1000 <= mark.seconds }.max { $0.until < $1.until }
-        var way = period.map { "\(Self.end(of: $0))" } ?? end.backup.name
-        // Keys were deleted while the recording went on, and names do not tell when.
-        if period == nil, !end.periods.isEmpty { way += " (or better a date or revision just before the loss: all are recorded)" }
         warnings.append(
             "the cluster had lost data or was restored by \(mark.time), and this is a state after that; for the earlier state, take --at \(way)")
+    }
+
+    /// The value of `--at` that selects the end of the history before a break, with a remark.
+    static func lastState(before mark: HistoryBreak, in catalogue: Catalogue) -> String? {
+        guard let end = catalogue.end(before: mark, among: catalogue.periods) else { return nil }
+        if let period = end.periods.filter({ $0.until / 1000 <= mark.seconds }).max(by: { $0.until < $1.until }) { return Self.end(of: period) }
+        // Keys were deleted while the recording went on, and names do not tell when.
+        return end.backup.name + (end.periods.isEmpty ? "" : " (or better a date or revision just before the loss: all are recorded)")
     }
 
     private static func time(_ seconds: Int64) -> String { WallTime.shortest(seconds * 1_000_000_000) }

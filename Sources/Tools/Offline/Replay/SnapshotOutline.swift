@@ -1,4 +1,5 @@
 import EtcdBase
+import EtcdPlatform
 import EtcdWire
 import Storage
 
@@ -13,6 +14,9 @@ package struct SnapshotOutline: Sendable {
     package var keys: [Int64: KeyDigest.Sum]
     /// When its oldest key without a lease was created; 0 if that is unknown.
     package var oldestLastingRevision: Int64 = 0
+
+    /// It comes from a cluster that was restored or forced, as far as etcd-swift members have noted that.
+    package var hasDescent: Bool = false
 
     /// For the header of an encrypted backup. It tells nothing of values.
     package var label: [String] {
@@ -51,6 +55,9 @@ package struct SnapshotOutline: Sendable {
             let index = Int64(clamping: BoltReader.number(meta[MetaKey.consistentIndex.bytes]))
             self.init(revision: revision, appliedIndex: index, users: try reader.users(), keys: keys)
             oldestLastingRevision = digest.oldestLastingRevision ?? 0
+            var note: ByteBuffer = ByteBuffer()
+            try FileDescriptor(snapshot).read(BoltDescent.byteCount, at: BoltDescent.offset, into: &note)
+            hasDescent = BoltDescent.descent(in: note.span) != nil
         } catch { throw ToolError("\(error)") }
     }
 }

@@ -200,8 +200,8 @@ class Containers:
 
     def save_snapshot(self, place: Place, file: str) -> None:
         inside, part = "/tmp/snapshot.db", pathlib.Path(f"{file}.part").resolve()
-        etcdctl = ["docker", "exec", *self._login(), self.container(place), "etcdctl", f"--endpoints={self.client_url(place)}"]
-        run([*etcdctl, "snapshot", "save", inside], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
+        etcdctl = ["docker", "exec", "--env=ETCDCTL_CONSISTENCY", *self._login(), self.container(place), "etcdctl"]
+        run([*etcdctl, f"--endpoints={self.client_url(place)}", "snapshot", "save", inside], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
         self.compose("cp", f"{place.name}:{inside}", str(part))
         os.sync()
         part.replace(file)

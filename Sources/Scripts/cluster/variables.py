@@ -18,8 +18,8 @@ OF_BOOTSTRAP: tuple[str, ...] = ("INITIAL_CLUSTER", "INITIAL_CLUSTER_STATE", "IN
 
 
 def prepare_for_tools(values: Mapping[str, str]) -> None:
-    """Leaves only the login of what etcdctl would read from this process's environment."""
-    for name in [name for name in os.environ if name.startswith("ETCDCTL_")]:
+    """Leaves only the login and the consistency of a snapshot, of what etcdctl would read from this process's environment."""
+    for name in [name for name in os.environ if name.startswith("ETCDCTL_") and name != "ETCDCTL_CONSISTENCY"]:
         del os.environ[name]
     if login := _login(values):
         os.environ["ETCDCTL_USER"] = login

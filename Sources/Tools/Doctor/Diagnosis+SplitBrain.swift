@@ -23,7 +23,7 @@ extension Diagnosis {
         let sides: [Side] = sides
         var evidence: [String] = [split.text] + sides.map { "the side of \($0.names) (\($0.endpoint)) is at revision \($0.revision)" }
         if let report = facts.answers.splitReports.first { evidence.append(report.otherSide) }
-        var commands: [String] = sides.enumerated().map { "\($1.etcdctl) snapshot save side-\($0 + 1).db" }
+        var commands: [String] = sides.enumerated().map { "\($1.etcdctl) snapshot save --consistency=s side-\($0 + 1).db" }
         if sides.count > 1 {
             commands.append("etcdutl diff side-1.db side-2.db")
             for side in sides { commands += self.commands(toKeep: side, notKeeping: sides.filter { $0.endpoint != side.endpoint }) }

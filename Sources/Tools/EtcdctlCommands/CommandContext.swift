@@ -166,7 +166,7 @@ final class CommandContext {
         let known = Dictionary(shared.map { (CommandContext.variable($0), $0) }, uniquingKeysWith: { first, _ in first })
         let ignored = Set(
             variables + [EtcdctlProgram.versionVariable, OutputVersion.variable]
-                + (inherited.contains("skip-unstarted") ? [] : ["ETCDCTL_SKIP_UNSTARTED"]))
+                + ["skip-unstarted", "consistency"].filter { !inherited.contains($0) }.map(CommandContext.variable))
         for (variable, value) in ProcessEnvironment.all where variable.hasPrefix("ETCDCTL_") && !ignored.contains(variable) {
             if let flag = known[variable], invocation.isGiven(flag) {
                 if value.isEmpty || invocation.agrees(flag, with: value) { continue }

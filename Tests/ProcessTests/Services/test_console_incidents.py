@@ -137,11 +137,10 @@ def test_a_member_that_is_cut_off_shows_the_real_leader_and_warns_of_its_snapsho
     expect(connections.filter(has_text=f"from {lonely.name} to {others[0].name} was lost")).not_to_have_count(0)
 
     page.get_by_role("button", name="Download snapshot").click()
-    expect(page.get_by_role("dialog")).to_contain_text("may lack the latest writes")
     expect(page.get_by_role("dialog").get_by_role("link")).to_have_text([f"Open on {one.name}" for one in others])
-    with page.expect_download():
-        page.get_by_role("button", name="Download", exact=True).click()
-    expect(page.locator(".toast")).to_contain_text("may lack the latest writes")
+    page.get_by_role("button", name="Download", exact=True).click()
+    expect(page.get_by_role("dialog")).to_contain_text("nothing was saved")
+    expect(page.get_by_role("dialog")).to_contain_text("--consistency=s")
 
 
 def test_the_advice_is_steady_and_fits_the_state(clusters, browser):

@@ -268,6 +268,8 @@ class Busy:
             "Defragment": grpc.unary_unary_rpc_method_handler(self.work), "Snapshot": grpc.unary_stream_rpc_method_handler(self.snapshot),
             "Status": grpc.unary_unary_rpc_method_handler(
                 lambda *_: maintenance.StatusResponse(dbSize=9000, dbSizeInUse=2000).SerializeToString())})])
+        self.server.add_generic_rpc_handlers([grpc.method_handlers_generic_handler("etcdserverpb.KV", {
+            "Range": grpc.unary_unary_rpc_method_handler(lambda *_: b"")})])
         self.address = f"127.0.0.1:{self.server.add_insecure_port('127.0.0.1:0')}"
         self.server.start()
 

@@ -61,6 +61,31 @@ def test_a_snapshot_and_a_move_of_the_leader_pass_over_endpoints_that_are_of_no_
     succeeds(cluster.members, "move-leader", f"{heir:x}")
 
     third.stop()
-    advice = f"--endpoints={second.address}"
+    advice = f"{second.address}, anyway, add --consistency=s"
     until(lambda: advice in etcdctl(cluster.members, "snapshot", "save", str(tmp_path / "other.db"), timeout="1s").stderr, "the advice")
     assert [one.name for one in tmp_path.glob("*.db*")] == ["saved.db"]
+    succeeds(cluster.members, "snapshot", "save", "--consistency=s", str(tmp_path / "other.db"), timeout="3s")
+
+
+def test_a_learner_gives_a_snapshot(clusters, tmp_path):
+    cluster = clusters("ours", **SETTINGS)
+    learner = cluster.join("ours", learner=True)
+    revision = cluster.leader().put(b"k", b"v").header.revision
+    succeeds([learner], "snapshot", "save", str(tmp_path / "saved.db"))
+    assert json.loads(etcdctl([], "snapshot", "status", str(tmp_path / "saved.db"), "-w", "json").stdout)["revision"] == revision
+
+
+@pytest.mark.parametrize("words", [["etcdctl", "snapshot", "save"], ["etcd-admin", "save"]])
+def test_a_member_without_a_quorum_gives_a_snapshot_only_on_request(clusters, tmp_path, words):
+    survivor, other = clusters("ours", "ours", **SETTINGS).members
+    other.kill()
+
+    def save(name, *flags, **variables):
+        command = [paths.ETCDCTL.with_name(words[0]), *words[1:], f"--endpoints={survivor.address}", "--command-timeout=3s", *flags, tmp_path / name]
+        founders = [f"--founders={survivor.name}={survivor.peer_url}"] if words[0] == "etcd-admin" else []
+        return subprocess.run(command + founders, capture_output=True, text=True, timeout=PATIENCE, env=variables)
+    refused = save("refused.db")
+    assert refused.returncode == 5 and "add --consistency=s or set ETCDCTL_CONSISTENCY=s" in refused.stderr
+    until(lambda: save("flag.db", "--consistency=s").returncode == 0, "a snapshot with the flag")
+    until(lambda: save("variable.db", ETCDCTL_CONSISTENCY="s").returncode == 0, "a snapshot with the variable")
+    assert sorted(one.name for one in tmp_path.glob("*.db*")) == ["flag.db", "variable.db"]

@@ -28,16 +28,16 @@ struct AdminContext {
     let machine: Machine?
 
     /// `needsEndpoints`: the command calls the cluster, so on a member's machine the other members are asked for their addresses.
-    init(_ invocation: Invocation, needsEndpoints: Bool = true) throws(ExitError) {
+    init(_ invocation: Invocation, needsEndpoints: Bool = true, inherited: [String] = []) throws(ExitError) {
         wait = invocation.duration("wait")
         machine = try Machine(invocation)
         if let machine {
-            command = CommandContext(needsEndpoints ? machine.addingConnection(to: invocation) : invocation, logLevel: .warn)
+            command = CommandContext(needsEndpoints ? machine.addingConnection(to: invocation) : invocation, inherited: inherited, logLevel: .warn)
             founders = [machine.member]
             joiners = []
             return
         }
-        command = CommandContext(invocation, logLevel: .warn)
+        command = CommandContext(invocation, inherited: inherited, logLevel: .warn)
         do throws(UsageError) {
             founders = try EtcdConfiguration.members(invocation.text("founders"), origin: "--founders")
             joiners = try EtcdConfiguration.members(invocation.text("joiners"), origin: "--joiners")

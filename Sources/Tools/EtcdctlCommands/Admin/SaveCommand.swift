@@ -11,9 +11,9 @@ enum SaveCommand {
         Command(
             "save <file>", "Save a snapshot of the cluster",
             text: "An existing file is not overwritten. The new file belongs to the owner of its folder.",
-            examples: "docker compose run --rm etcd-admin save backup.db"
+            examples: "docker compose run --rm etcd-admin save backup.db", flags: [SnapshotSave.consistencyFlag]
         ) { invocation throws(ExitError) in
-            let admin = try AdminContext(invocation)
+            let admin = try AdminContext(invocation, inherited: ["consistency"])
             let file: String = try admin.argument("the file to write")
             try checkOutlastsContainer(file)
             // The existing file may be the only good backup of a cluster that has just lost its data.

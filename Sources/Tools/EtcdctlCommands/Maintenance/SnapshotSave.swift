@@ -13,7 +13,8 @@ enum SnapshotSave {
         Command(
             "save <filename>", "Save the data of one member to a file",
             text: """
-                With several endpoints, the most up-to-date healthy member is used. A single endpoint need not be healthy.
+                The snapshot contains every write that was acknowledged before the command started, which a quorum must confirm. With
+                several endpoints, the most up-to-date healthy member is used. Without a quorum, --consistency=s saves what a member has.
 
                 The file gets its final name once it is complete and verified. Symbolic links are followed. A FIFO, a device or standard
                 output (-) is written to directly.
@@ -22,13 +23,17 @@ enum SnapshotSave {
                 pings, or sends nothing for 10 minutes. An explicit --command-timeout replaces the 10 minutes.
 
                 `etcdutl snapshot restore` creates a new cluster from the file.
-                """, examples: "etcdctl --endpoints=10.0.0.1:2379 snapshot save backup.db"
+                """, examples: "etcdctl --endpoints=10.0.0.1:2379 snapshot save backup.db", flags: [consistencyFlag]
         ) { invocation throws(ExitError) in
-            let context = CommandContext(invocation)
+            let context = CommandContext(invocation, inherited: ["consistency"])
             guard context.arguments.count == 1 else { throw .arguments("snapshot save expects one argument") }
             try run(context)
         }
     }
+
+    static let consistencyFlag: CommandFlag = .string(
+        "consistency", default: "l", "l: a quorum confirms that no write is missing; s: the member's data, which may be old; also ETCDCTL_CONSISTENCY"
+    )
 
     /// The only argument is the file.
     static func run(_ context: CommandContext) throws(ExitError) {
@@ -37,11 +42,14 @@ enum SnapshotSave {
         do throws(OutputFailure) { place = try OutputPlace(name) } catch { throw ExitError(ExitError.Status.interrupted, error.description) }
         context.printsData = place.isStandardOutput
         let client = try context.client()
+        let mayBeOld: Bool = try context.isUsageSerializable()
         if context.endpoints.count > 1 {
             let answers = client.limitingSilence(if: !context.hasOwnTimeout) {
                 EndpointPoll.ask(context.endpoints, client, isEnough: SnapshotChoice.isHealthy)
             }
-            client.channel.setEndpoints([try SnapshotChoice.best(of: answers)])
+            client.channel.setEndpoints([try SnapshotChoice.best(of: answers, mayBeOld: mayBeOld)])
+        } else if !mayBeOld {
+            try client.limitingSilence(if: !context.hasOwnTimeout) { () throws(ExitError) in try SnapshotChoice.requireCurrent(client) }
         }
         do throws(SnapshotSink.Failure) {
             try client.limitingSilence(if: !context.hasOwnTimeout) { () throws(SnapshotSink.Failure) in try save(to: place, client, context) }

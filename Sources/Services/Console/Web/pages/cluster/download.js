@@ -1,12 +1,12 @@
 // Downloads a snapshot. The browser gets the file only when all of it has arrived.
 
-import { stream } from "../../lib/api.js";
+import { Code, post, stream } from "../../lib/api.js";
 import { fromBase64 } from "../../lib/bytes.js";
 import { dialog, toast } from "../../lib/dialog.js";
 import { h, patch } from "../../lib/dom.js";
 import { size } from "../../lib/format.js";
 import { freshness } from "../../lib/freshness.js";
-import { commands, meter, notice } from "../../lib/widgets.js";
+import { commands, meter } from "../../lib/widgets.js";
 import { placeNotice } from "../../shell/banner.js";
 
 /** The last message is the SHA-256 of the database, which a restore checks. */
@@ -18,14 +18,12 @@ const PART_BYTES = 8 << 20;
 export async function downloadSnapshot(leaving) {
   const name = `etcd-${new Date().toISOString().replace(/[-:]|\.\d+/g, "")}.db`;
   const warning = h("div.stack");
-  let mayBeOld = false;
   const progress = h("div.stack");
   const controller = new AbortController();
   const onProgress = (received, total) => patch(progress, meter(received / total), h("p.muted", `${size(received)} of ${size(total)}`));
-  // A member sends a snapshot without asking the others. The dialog covers the banner and its links to them.
+  // The dialog covers the banner and its links to the other members.
   const warn = () => {
-    const advice = "No quorum confirms this data, so the file may lack the latest writes. If another member is healthy, download it there.";
-    patch(warning, freshness.doubt && [placeNotice(), notice("warn", advice)]);
+    patch(warning, freshness.doubt && placeNotice());
     warning.hidden = !freshness.doubt;
   };
   freshness.events.addEventListener("change", warn, { signal: controller.signal });
@@ -41,8 +39,8 @@ export async function downloadSnapshot(leaving) {
     action: "Download",
     isInterruptible: true,
     signal: leaving,
-    onSubmit: () => {
-      mayBeOld = Boolean(freshness.doubt);
+    onSubmit: async () => {
+      await requireQuorum(controller.signal);
       return receive(controller.signal, onProgress).finally(() => patch(progress));
     },
   });
@@ -51,8 +49,18 @@ export async function downloadSnapshot(leaving) {
   const url = URL.createObjectURL(file);
   h("a", { href: url, download: name }).click();
   setTimeout(() => URL.revokeObjectURL(url), 60_000);
-  if (mayBeOld) toast(`The snapshot is saved, but may lack the latest writes: ${name}, ${size(file.size)}.`, "bad");
-  else toast(`The snapshot is complete: ${name}, ${size(file.size)}.`);
+  toast(`The snapshot is complete: ${name}, ${size(file.size)}.`);
+}
+
+/** A member sends a snapshot without asking the others. After a linearizable read, it has every acknowledged write. @param {AbortSignal} signal */
+async function requireQuorum(signal) {
+  await post("v3/kv/range", { key: "AA==", count_only: true }, { signal, mustBeCurrent: true }).catch((error) => {
+    // Permissions are checked after the quorum has answered.
+    if (error.code === Code.permissionDenied) return;
+    if (!error.lacksQuorum) throw error;
+    throw new Error("No quorum confirms this data, so nothing was saved. Download it from a healthy member. "
+      + "If there is none, etcdctl snapshot save --consistency=s saves what this member has.");
+  });
 }
 
 /** @param {AbortSignal} signal @param {(received: number, total: number) => void} onProgress @returns {Promise<Blob>} */

@@ -3,7 +3,7 @@ import EtcdPlatform
 
 /// Where a member can be reached: "host:port", a URL (http, https), or a unix socket ("unix:path", "unix:///path").
 public struct Endpoint: Hashable, Sendable, CustomStringConvertible {
-    /// As it was written.
+    /// As it was written, without a line end or blanks after it.
     public let text: String
     /// Without scheme: what log lines name.
     package let target: String
@@ -21,6 +21,8 @@ public struct Endpoint: Hashable, Sendable, CustomStringConvertible {
 
     /// Never fails: an endpoint that makes no sense is one that can't be connected to, with the reason in the error.
     public init(_ text: String) {
+        // A value from a file or a Kubernetes secret often ends with a line end.
+        let text: String = String(text[..<(text.lastIndex { !$0.isWhitespace }.map(text.index(after:)) ?? text.startIndex)])
         self.text = text
         let parts = Endpoint.split(String(text.trimmingPrefix(while: \.isWhitespace)))
         isTLS = parts.scheme == "https" || parts.scheme == "unixs"

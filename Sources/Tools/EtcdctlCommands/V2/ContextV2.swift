@@ -108,7 +108,7 @@ final class ContextV2 {
         var texts: [String]
         if domain.isEmpty {
             let named = ["endpoints", "endpoint", "peers"].lazy.map(given).first { !$0.isEmpty } ?? text("endpoints")
-            texts = named.split(separator: ",").map(String.init)
+            texts = named.split(separator: ",").map(\.withoutOuterWhitespace)
         } else {
             texts = try DiscoveredEndpoints.find(domain, suffix: given("discovery-srv-name"), allowsPlain: allowsPlainDiscovery)
         }

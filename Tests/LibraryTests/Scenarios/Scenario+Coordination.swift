@@ -73,6 +73,12 @@ extension Scenario {
         check(!released.isHeld)
         check(try await !etcd.transaction(if: [.holds(released)], then: []).succeeded)
 
+        try await etcd.put("jobs/1", "data")
+        var blocked: EtcdError
+        repeat { blocked = await failure { try await etcd.withLock("jobs", waitAtMost: .zero) { _ in } } } while blocked.isTransient
+        check(blocked.message.contains("waits for the deletion of jobs/1"), "\(blocked)")
+        try await etcd.delete("jobs/1")
+
         // A waiter that is cancelled leaves the queue, and one whose lease is revoked enters it again.
         let patient = try await etcd.withLock("lock") { _ in
             let impatient = Task { try await etcd.withLock("lock") { _ in check(false, "twice") } }

@@ -78,23 +78,29 @@ final class LockQueue: Sendable {
     }
 
     /// The last key before this contender's, and a revision at which it existed; nil if the contender holds the lock.
-    private func predecessor(of lock: HeldLock) async throws(EtcdError) -> (ByteString, Revision)? {
+    private func predecessor(of lock: HeldLock) async throws(EtcdError) -> (KeyValue, Revision)? {
         let earlier = 0...Revision(rawValue: lock.fencingRevision.rawValue - 1)
         let options = ReadOptions(limit: 1, order: .descending(.createRevision), keysOnly: true, created: earlier)
         let result = try await client.persistently(until: deadline) { () throws(EtcdError) in
             try await caller.repeatableTransaction(if: [.holds(lock)], then: [.get(.prefix(name + "/"), options)])
         }
         guard result.succeeded else { throw .lost("the key \(lock.key) has been deleted") }
-        return result.reads.first?.first.map { ($0.key, result.revision) }
+        return result.reads.first?.first.map { ($0, result.revision) }
     }
 
-    private func wait(for predecessor: ByteString, after revision: Revision) async throws {
-        guard let deadline else { return try await client.waitForDeletion(of: predecessor, after: revision) }
+    private func wait(for predecessor: KeyValue, after revision: Revision) async throws {
+        let isContender: Bool = predecessor.lease.map { "\(predecessor.key)".hasSuffix("/\($0)") } ?? false
+        let obstacle: String =
+            isContender
+            ? "the lock \(name) is held by another client"
+            : "the lock \(name) waits for the deletion of \(predecessor.key), which belongs to no contender; choose a name without data keys under it"
+        if !isContender { client.thread.queue.post { $0.log(.warning, obstacle) } }
+        guard let deadline else { return try await client.waitForDeletion(of: predecessor.key, after: revision) }
         try await withThrowingTaskGroup { group in
-            group.addTask { try await self.client.waitForDeletion(of: predecessor, after: revision) }
+            group.addTask { try await self.client.waitForDeletion(of: predecessor.key, after: revision) }
             group.addTask {
                 do { try await Task.sleep(for: (deadline - Clock.now).duration) } catch { throw EtcdError.cancelled }
-                throw EtcdError(.aborted, "the lock \(self.name) is held by another client", reason: .lockHeld)
+                throw EtcdError(.aborted, obstacle, reason: .lockHeld)
             }
             defer { group.cancelAll() }
             try await group.next()

@@ -41,7 +41,7 @@ enum ElectCommand {
             $0.lease = session.lease
             $0.value = Array(proposal.utf8)
         }
-        let won: V3electionpb.CampaignResponse = try session.contend(.campaign, request)
+        let won: V3electionpb.CampaignResponse = try session.contend(for: request.name, .campaign, request)
         session.hold(won.leader?.key ?? [])
         try session.show(won.leader?.key ?? [], output)
         try session.holdUntilInterrupted(prefix: "elect: ")

@@ -51,8 +51,8 @@ final class LeasedSession {
     }
 
     /// Keeps the lease alive until the condition holds, a signal comes or the lease ends.
-    private func wait(until isDone: () -> Bool) {
-        while !isDone(), !isInterrupted, !isExpired { client.loop.turn() }
+    private func wait(limit: Instant? = nil, until isDone: () -> Bool) {
+        while !isDone(), !isInterrupted, !isExpired, Clock.now < limit ?? .distantFuture { client.loop.turn(until: limit) }
     }
 
     /// The key was won. From now on its deletion is a loss.
@@ -84,7 +84,7 @@ final class LeasedSession {
     }
 
     /// Waits in the queue of a lock or an election. Returns the service's answer.
-    func contend<Answer: WireMessage>(_ method: CoordinationMethod, _ request: some WireMessage) throws(ExitError) -> Answer {
+    func contend<Answer: WireMessage>(for name: [UInt8], _ method: CoordinationMethod, _ request: some WireMessage) throws(ExitError) -> Answer {
         var answer: Answer?
         var failure: ClientError?
         let run = CoordinationRun(client, method, request) { news in
@@ -94,6 +94,9 @@ final class LeasedSession {
             case .failed(let error): failure = error
             }
         }
+        let patience: Instant = Clock.now + .seconds(1)
+        wait(limit: patience) { answer != nil || failure != nil }
+        if answer == nil, failure == nil, !isInterrupted { warnOfDataKey(under: name + "/".utf8) }
         wait { answer != nil || failure != nil }
         run.cancel()
         // A signal may come together with the answer. Nobody would look for it later.
@@ -103,6 +106,19 @@ final class LeasedSession {
             failure.map { $0.code == GRPCCode.unknown ? $0.message : $0.description } ?? (isInterrupted ? "context canceled" : "session expired")
         end()
         throw ExitError(ExitError.Status.error, reason)
+    }
+
+    /// All of etcd's clients wait for every older key under the name. A contender's key ends with its lease in hexadecimal; other keys may stay.
+    private func warnOfDataKey(under prefix: [UInt8]) {
+        var options: GetOptions = GetOptions()
+        (options.order, options.target, options.limit, options.keysOnly) = (.ascending, .createRevision, 100, true)
+        let older: [Mvccpb.KeyValue] = ((try? client.get(.prefix(prefix), options))?.message.kvs ?? []).prefix { $0.lease != lease }
+        guard let data = older.first(where: { $0.lease == 0 || !$0.key.reversed().starts(with: String($0.lease, radix: 16).utf8.reversed()) }) else {
+            return
+        }
+        Terminal.warn(
+            "waiting until the key \(GoText.quote(data.key)) is deleted. It belongs to no contender, but every key under "
+                + "\(GoText.quote(prefix)) is treated as one. Choose a name that has no data keys under it")
     }
 
     /// Ends the lease, and with it the key: the next in the queue goes on. What fails ends by itself when the lease's time is up.

@@ -41,7 +41,7 @@ enum LockCommand {
                 $0.name = ByteText.bytes(name)
                 $0.lease = session.lease
             }
-            let lock: V3lockpb.LockResponse = try session.contend(.lock, request)
+            let lock: V3lockpb.LockResponse = try session.contend(for: request.name, .lock, request)
             session.hold(lock.key)
             let program = Array(context.arguments.dropFirst())
             guard program.isEmpty else { return try run(program, lock, session) }

@@ -64,6 +64,10 @@ def without_missing_line(text):
     return re.sub(DIFFERENCES["a transaction that ends early"].ours, "", text)
 
 
+def without_range_warning(text):
+    return re.sub(DIFFERENCES["the deletion of a range"].ours, "", text)
+
+
 S = Step
 ALL = ("simple", "json", "fields", "protobuf", "table")
 
@@ -90,7 +94,8 @@ STORIES = {
               S("get q --prefix --hex")],
     "del": [*[S(f"put d{n} x") for n in range(1, 9)], S("del d1"), *[S(f"del d{n + 2} -w {w}") for n, w in enumerate(("json", "fields", "protobuf"))],
             S("del nosuch"), S("del nosuch -w json"), S("del d5 --prev-kv"), S("del d6 --prev-kv -w json"), S("del d7 --prev-kv -w fields"), S("del d --prefix"),
-            S("put q1 1"), S("put q2 2"), S("put q3 3"), S("del q1 q3"), S("del q --from-key"), S("put a b"), S("del a -w table"), S("get a")],
+            S("put q1 1"), S("put q2 2"), S("put q3 3"), S("del q1 q3", change=without_range_warning),
+            S("del q --from-key"), S("put a b"), S("del a -w table"), S("get a")],
     "del refused": [S("del"), S("del b c d"), S("del x --prefix --from-key"), S("del a b --prefix"), S("del", "")],
     "txn": [S("put foo bar5"),
             S("txn", stdin='value("foo") = "bar5"\n\nput foo ok\nget foo\n\nput foo fail\n\n'),

@@ -6,6 +6,7 @@ import hashlib
 import json
 import os
 import re
+import select
 import signal
 import subprocess
 import threading
@@ -56,6 +57,45 @@ def value(server, key):
 
 
 # Words and input
+
+@pytest.mark.parametrize("words", [
+    ["--prev-kv", "true"], ["False"], ["prefix"], ["\u2014prefix"], ["\u2013w"], ["--", "--from-key"], ["prev_kv=1"], ["http://127.0.0.1:1"]])
+def test_a_range_end_that_is_a_flag_or_its_value_needs_a_confirmation(shared, words):
+    shared.client.call("Put", key=b"/stray", value=b"v")
+    status, _, errors = run(shared.address, "del", "/stray", *words)
+    assert (status, value(shared, b"/stray")) == (128, b"v") and "add --range" in errors
+    status, _, errors = run(shared.address, "del", "--range", "/stray", *words)
+    assert (status, errors) == (0, "")
+
+
+def test_the_deletion_of_a_range_is_announced_and_can_be_interrupted(shared):
+    shared.client.call("Put", key=b"/ranged/b", value=b"v")
+    words = ("del", "/ranged/a", "/ranged/c")
+    with started(shared.address, *words) as process:
+        assert b'Keys between "/ranged/a" and "/ranged/c" will be deleted' in process.stderr.readline()
+        process.send_signal(signal.SIGINT)
+        assert ended(process)[0] == -signal.SIGINT
+    assert run(shared.address, *words)[:2] == (0, b"1\n")
+
+
+@pytest.mark.parametrize("end", ["\r", "\n", "\r\n", " "])
+def test_endpoints_may_end_with_a_line_end(shared, end):
+    variables = {"ETCDCTL_ENDPOINTS": shared.endpoint + end, "ETCDCTL_COMMAND_TIMEOUT": "20s"}
+    assert run(shared.address, "put", "k", "v", env=variables)[:2] == (0, b"OK\n")
+    assert run(shared.address, "set", "k", "v", env={"ETCDCTL_ENDPOINTS": shared.endpoint + end} | V2)[:2] == (0, b"v\n")
+
+
+@pytest.mark.parametrize("words", [["lock", "jobs"], ["elect", "jobs", "me"]])
+@pytest.mark.parametrize("has_lease", [False, True])
+def test_a_contender_names_the_data_key_that_it_waits_for(shared, words, has_lease):
+    shared.client.call("Put", key=b"jobs/1", lease=shared.client.call("LeaseGrant", TTL=600).ID if has_lease else 0)
+    with started(shared.address, *words) as process:
+        assert select.select([process.stderr], [], [], PATIENCE)[0] and b'until the key "jobs/1" is deleted' in process.stderr.readline()
+        shared.client.call("DeleteRange", key=b"jobs/1")
+        assert process.stdout.readline().startswith(b"jobs/")
+        process.terminate()
+        assert ended(process)[0] == 0
+
 
 @pytest.mark.parametrize("text", [
     b'\nput cut {"city":"New Town"}\n\n\n', b'\nput cut "open\n\n\n', b'\nput cut "a\\qb"\n\n\n', b'\nput "cut"x\n\n\n', b"\nput cut v -h more\n\n\n",

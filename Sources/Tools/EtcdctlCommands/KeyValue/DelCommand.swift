@@ -1,6 +1,7 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
+import EtcdPlatform
 import EtcdWire
 import EtcdctlCore
 
@@ -10,6 +11,7 @@ enum DelCommand {
             "del [options] <key> [range_end]", "Delete a key or a range of keys",
             text: """
                 Prints how many keys were deleted. With range_end, deletes all keys from <key> up to, but not including, range_end.
+                Unless --range is given, it first warns and waits 2 seconds.
                 Deleted values can be read at an earlier revision until the next compaction.
                 """,
             examples: """
@@ -29,7 +31,7 @@ enum DelCommand {
         .bool("prefix", "all keys that begin with <key>"),
         .bool("prev-kv", "also print what was deleted"),
         .bool("from-key", "<key> and all keys after it"),
-        .bool("range", "confirms that a range is intended; not needed here"),
+        .bool("range", "confirms that range_end is intended, which avoids the warning and the delay"),
     ]
 
     struct Request {
@@ -43,7 +45,38 @@ enum DelCommand {
             throw .arguments("del command needs one argument as key and an optional argument as range_end")
         }
         try KeyRange.checkFlags(invocation)
-        return Request(range: try KeyRange(invocation), previous: invocation.bool("prev-kv"))
+        let request: Request = Request(range: try KeyRange(invocation), previous: invocation.bool("prev-kv"))
+        if arguments.count == 2, !invocation.bool("range") { try confirmRange(from: arguments[0], to: arguments[1]) }
+        return request
+    }
+
+    /// A stray space makes a range of one key. The warning and the delay are those of etcd 3.6.
+    private static func confirmRange(from key: String, to end: String) throws(ExitError) {
+        let range: String = "between \(GoText.quote(ByteText.bytes(key))) and \(GoText.quote(ByteText.bytes(end)))"
+        if let mistake = mistake(in: end, after: key) {
+            throw .arguments("this would delete all keys \(range), but \(mistake). To delete that range, add --range. Nothing was deleted.")
+        }
+        Terminal.error(
+            "Warning: Keys \(range) will be deleted. Please interrupt the command within next 2 seconds to cancel. "
+                + "You can provide `--range` flag to avoid the delay.\n")
+        let (waker, limit): (Waker, Instant) = (Waker(), Clock.now + .seconds(2))
+        while Clock.now < limit { waker.park(until: limit) }
+    }
+
+    /// Why the second argument is evidently not the end of a range.
+    private static func mistake(in end: String, after key: String) -> String? {
+        // Word processors and web pages replace hyphens by these dashes.
+        let dashes: String = "-\u{2010}\u{2011}\u{2012}\u{2013}\u{2014}\u{2015}\u{2212}"
+        let word: String = end.withoutOuterWhitespace.lowercased()
+        if ["true", "false"].contains(word.trimmingPrefix("=")) {
+            return "the second argument looks like the value of a flag, which is written as in --prev-kv=false"
+        }
+        let name: String = String(word.drop(while: dashes.contains).prefix { $0 != "=" }).replacing("_", with: "-")
+        if flags.contains(where: { $0.name == name }) { return "the second argument looks like the flag --\(name)" }
+        guard word.first != key.lowercased().first else { return nil }
+        if word.first.map(dashes.contains) == true, name.first?.isLetter == true { return "the second argument looks like a mistyped flag" }
+        guard case .tcp = Endpoint(word).place else { return nil }
+        return "the second argument looks like an address; --endpoints takes a list without spaces"
     }
 
     static func simple(_ response: Etcdserverpb.DeleteRangeResponse, _ output: Output) -> [UInt8] {

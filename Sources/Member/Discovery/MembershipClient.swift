@@ -28,7 +28,7 @@ package protocol MembershipCalls {
 
 /// These calls, made as a client. The members see this member's certificate for clients, and the user of `--join-user`.
 package struct MembershipClient: MembershipCalls {
-    private let client: EtcdClient
+    private let client: BlockingClient
 
     package init(_ urls: [String], _ flags: EtcdConfiguration, _ cluster: EtcdConfiguration.RunningCluster) throws(DiscoveryError) {
         var configuration = ClientConfiguration(endpoints: urls.map { Endpoint($0) })
@@ -44,7 +44,7 @@ package struct MembershipClient: MembershipCalls {
         // With a certificate, calls would run as its user unless the client signs in first.
         configuration.security.certificateFile = security.identity?.certificateFile
         configuration.dialer = .secure(credentials, application: "h2")
-        do throws(ClientError) { client = try EtcdClient(configuration) } catch { throw DiscoveryError("\(error)") }
+        do throws(ClientError) { client = try BlockingClient(configuration) } catch { throw DiscoveryError("\(error)") }
     }
 
     package func list() throws(DiscoveryError) -> MemberListing {

@@ -9,7 +9,7 @@ import MemberFlags
 struct StoreRegistry: FounderRegistry {
     let place: String
     private let prefix: String
-    private let client: EtcdClient
+    private let client: BlockingClient
     private let signals: Signals
 
     init(_ settings: EtcdConfiguration.Registry, logger: Logger) throws(DiscoveryError) {
@@ -23,7 +23,7 @@ struct StoreRegistry: FounderRegistry {
         configuration.security.keyFile = settings.keyFile
         configuration.security.trustsAnyServer = settings.trustsAnyServer
         configuration.security.isDefault = settings.isTLSDefault
-        do throws(ClientError) { client = try EtcdClient(configuration) } catch { throw DiscoveryError("--discovery-endpoints: \(error)") }
+        do throws(ClientError) { client = try BlockingClient(configuration) } catch { throw DiscoveryError("--discovery-endpoints: \(error)") }
         client.timeout = (settings.dialTimeout + settings.requestTimeout).seconds
         place = "token \(settings.token) at \(settings.endpoints.joined(separator: ","))"
         prefix = "/_etcd/registry/" + settings.token.split(separator: "/").joined(separator: "/")
@@ -36,7 +36,7 @@ struct StoreRegistry: FounderRegistry {
     }
 
     private var sizeKey: String { prefix + "/_config/size" }
-    private var members: KeyRange { .prefix(Array((prefix + "/members/").utf8)) }
+    private var members: RawKeyRange { .prefix(Array((prefix + "/members/").utf8)) }
     /// Seconds. A watch may miss that its server has lost its leader; the keys are read again after this time.
     private static let waitMax: Double = 60
 

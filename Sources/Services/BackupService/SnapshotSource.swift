@@ -44,7 +44,7 @@ struct SnapshotSource {
     /// The members in the order in which to ask them for a snapshot. Followers come first: it costs its member disk and processor time, and the
     /// leader has the most to do. Members that do not answer come last. Those of an outdated history are left out.
     func members() -> [Endpoint] {
-        guard configuration.endpoints.count > 1, let client = try? EtcdClient(configuration) else { return configuration.endpoints }
+        guard configuration.endpoints.count > 1, let client = try? BlockingClient(configuration) else { return configuration.endpoints }
         defer { client.close() }
         var histories: KnownHistories = KnownHistories()
         let told: [Endpoint: Etcdserverpb.StatusResponse] = Self.histories(at: configuration.endpoints, client)
@@ -58,7 +58,7 @@ struct SnapshotSource {
     }
 
     /// Asks the members concurrently for the status that has their lineage. A silent member is awaited only briefly once another has answered.
-    private static func histories(at endpoints: [Endpoint], _ client: EtcdClient) -> [Endpoint: Etcdserverpb.StatusResponse] {
+    private static func histories(at endpoints: [Endpoint], _ client: BlockingClient) -> [Endpoint: Etcdserverpb.StatusResponse] {
         var answers: [Endpoint: Etcdserverpb.StatusResponse] = [:]
         var openCalls: Int = endpoints.count
         let began: Instant = Clock.now
@@ -160,11 +160,11 @@ struct SnapshotSource {
         }
     }
 
-    private func with<R>(_ endpoint: Endpoint, _ body: (EtcdClient) throws(ClientError) -> R) throws(BackupFailure) -> R {
+    private func with<R>(_ endpoint: Endpoint, _ body: (BlockingClient) throws(ClientError) -> R) throws(BackupFailure) -> R {
         var configuration = configuration
         configuration.endpoints = [endpoint]
         do throws(ClientError) {
-            let client = try EtcdClient(configuration)
+            let client = try BlockingClient(configuration)
             defer { client.close() }
             client.timeout = nil
             client.silenceMax = Self.silenceMax

@@ -33,7 +33,7 @@ package struct KeysPath: Hashable, Sendable, CustomStringConvertible {
     package func isChanged(by events: [Mvccpb.Event]) -> Bool { events.contains { contains($0.kv?.key ?? []) } }
 
     /// The smallest range with all its keys. It also has some others, such as `/app-old`.
-    package var range: KeyRange { isRoot ? .prefix(bytes) : .range(bytes, bytes + [Self.slash + 1]) }
+    package var range: RawKeyRange { isRoot ? .prefix(bytes) : .range(bytes, bytes + [Self.slash + 1]) }
 
     /// A key as a template with this prefix sees it.
     func removed(from key: [UInt8]) -> [UInt8] { KeysPath(bytes: key.trimmingPrefix(bytes)).bytes }

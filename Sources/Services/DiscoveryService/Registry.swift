@@ -71,7 +71,7 @@ final class Registry {
     func create(size: Int, _ done: @escaping Answer<String>) {
         let everything = Etcdserverpb.RangeRequest.with {
             $0.key = Array(Self.root.utf8)
-            $0.rangeEnd = KeyRange.prefix($0.key).end
+            $0.rangeEnd = RawKeyRange.prefix($0.key).end
             $0.countOnly = true
         }
         ask(.range, everything, done) { [self] (found: Etcdserverpb.RangeResponse) in
@@ -107,7 +107,7 @@ final class Registry {
         let prefix = Array("\(Self.root)\(token)/".utf8)
         let request = Etcdserverpb.RangeRequest.with {
             $0.key = prefix
-            $0.rangeEnd = KeyRange.prefix(prefix).end
+            $0.rangeEnd = RawKeyRange.prefix(prefix).end
         }
         ask(.range, request, done) { (response: Etcdserverpb.RangeResponse) in
             let revision = response.header?.revision ?? 0

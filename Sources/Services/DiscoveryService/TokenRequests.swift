@@ -244,7 +244,7 @@ private final class Waiter: WatchReceiver {
 
     func start(_ token: String, _ id: String?, from revision: Int64) {
         prefix = Array(Registry.memberKey(token, "").utf8)
-        let range = id.map { KeyRange.key(Array(Registry.memberKey(token, $0).utf8)) } ?? .prefix(prefix)
+        let range = id.map { RawKeyRange.key(Array(Registry.memberKey(token, $0).utf8)) } ?? .prefix(prefix)
         let request = Etcdserverpb.WatchCreateRequest.with {
             $0.key = range.key
             $0.rangeEnd = range.end

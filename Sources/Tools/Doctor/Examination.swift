@@ -58,7 +58,7 @@ package final class Examination {
         }
     }
 
-    let client: EtcdClient
+    let client: BlockingClient
     /// For each answer.
     let patience: Interval
     var facts = DoctorFacts()
@@ -77,7 +77,7 @@ package final class Examination {
     private static let samples: Int64 = 10
     private static let tick = Interval.milliseconds(20)
 
-    package init(_ client: EtcdClient, _ options: Options) {
+    package init(_ client: BlockingClient, _ options: Options) {
         self.client = client
         self.options = options
         patience = options.patience

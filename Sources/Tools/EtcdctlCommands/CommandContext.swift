@@ -12,7 +12,7 @@ import EtcdctlCore
 final class CommandContext {
     private(set) var invocation: Invocation
     private(set) var output = Output(format: .simple, isHex: false)
-    private var made: EtcdClient?
+    private var made: BlockingClient?
     /// Through DNS; nil: nobody has asked for that.
     private var found: [Endpoint]?
     /// Writes the client's log lines to standard error.
@@ -42,10 +42,10 @@ final class CommandContext {
     // MARK: The client
 
     /// For a command that runs until it is stopped. Like the library, it leaves a silent member for another, unless the keep-alive flags say when.
-    func lastingClient() throws(ExitError) -> EtcdClient { try client(silence: SilenceLimits()) }
+    func lastingClient() throws(ExitError) -> BlockingClient { try client(silence: SilenceLimits()) }
 
     /// The client for the endpoints in the flags or the environment. Its calls have the command's timeout.
-    func client(logName: String = "etcd-client", silence: SilenceLimits? = nil) throws(ExitError) -> EtcdClient {
+    func client(logName: String = "etcd-client", silence: SilenceLimits? = nil) throws(ExitError) -> BlockingClient {
         if let made { return made }
         try readEnvironment()
         if bool("debug") { printSettings() }
@@ -62,7 +62,7 @@ final class CommandContext {
         if found != nil, !bool("insecure-discovery") { configuration.dialer = configuration.dialer?.expecting(text("discovery-srv")) }
         addLogin(&configuration)
         do throws(ClientError) {
-            let client = try EtcdClient(configuration)
+            let client = try BlockingClient(configuration)
             client.timeout = commandTimeout
             allowTimeForLogin(client)
             logAttempts(of: client, logName)
@@ -75,7 +75,7 @@ final class CommandContext {
 
     /// etcd's tool connects and logs in within --dial-timeout, before --command-timeout starts. Here both are part of the first call, so that
     /// call gets both times while it makes progress.
-    private func allowTimeForLogin(_ client: EtcdClient) {
+    private func allowTimeForLogin(_ client: BlockingClient) {
         guard !client.configuration.user.isEmpty, invocation.isGiven("dial-timeout"), commandTimeout > 0 else { return }
         client.timeout = commandTimeout + max(0, client.configuration.dialTimeout)
         client.silenceMax = invocation.duration("command-timeout")
@@ -121,7 +121,7 @@ final class CommandContext {
         ).map { Endpoint($0) }
     }
 
-    private func logAttempts(of client: EtcdClient, _ name: String) {
+    private func logAttempts(of client: BlockingClient, _ name: String) {
         let logger = logger
         client.channel.onConnection = { endpoint, what in
             logger.debug("connection", ["logger": .string(name), "endpoint": .string(endpoint.text), "what": .string(what)])
@@ -211,7 +211,7 @@ final class CommandContext {
     }
 }
 
-extension EtcdClient {
+extension BlockingClient {
     /// For work that may take any time: from now on the timeout counts only while no member is reached.
     func waitWhileMemberLives() {
         reachTimeout = silenceMax.take()?.seconds ?? timeout ?? reachTimeout

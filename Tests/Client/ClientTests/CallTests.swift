@@ -103,7 +103,7 @@ import Testing
     }
 
     @Test func `without endpoints there is no client`() throws {
-        let error = try #require(throws: ClientError.self) { _ = try EtcdClient(ClientConfiguration(endpoints: [])) }
+        let error = try #require(throws: ClientError.self) { _ = try BlockingClient(ClientConfiguration(endpoints: [])) }
         #expect(error.description == "etcdclient: no available endpoints")
         #expect(!error.mayHaveRun)
     }
@@ -128,12 +128,12 @@ import Testing
         configuration.dialTimeout = seconds
         configuration.keepaliveTime = seconds
         configuration.keepaliveTimeout = seconds
-        let patient = try EtcdClient(configuration)
+        let patient = try BlockingClient(configuration)
         patient.close()
     }
 
     @Test func `with no endpoint to be reached a call ends at its time with the reason`() throws {
-        let client = try EtcdClient(ClientConfiguration(endpoints: [Endpoint("unix:///tmp/etcd-client-test-nobody")]))
+        let client = try BlockingClient(ClientConfiguration(endpoints: [Endpoint("unix:///tmp/etcd-client-test-nobody")]))
         defer { client.close() }
         client.timeout = 0.2
         let error = try #require(throws: ClientError.self) { _ = try client.get([1]) }

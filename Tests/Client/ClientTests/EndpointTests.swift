@@ -24,9 +24,9 @@ import Testing
     }
 
     @Test func `the end of a prefix is the first key above it`() {
-        #expect(KeyRange.end(ofPrefix: [1, 2]) == [1, 3])
-        #expect(KeyRange.end(ofPrefix: [1, 0xFF]) == [2])
-        #expect(KeyRange.end(ofPrefix: [0xFF, 0xFF]) == [0])
-        #expect(KeyRange.prefix([]) == .all)
+        #expect(RawKeyRange.end(ofPrefix: [1, 2]) == [1, 3])
+        #expect(RawKeyRange.end(ofPrefix: [1, 0xFF]) == [2])
+        #expect(RawKeyRange.end(ofPrefix: [0xFF, 0xFF]) == [0])
+        #expect(RawKeyRange.prefix([]) == .all)
     }
 }

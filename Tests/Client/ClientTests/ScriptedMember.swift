@@ -134,7 +134,7 @@ final class DroppingListener: EventHandler {
 
 /// A client and the members that it may talk to.
 final class ClientFixture {
-    let client: EtcdClient
+    let client: BlockingClient
     private(set) var members: [ScriptedMember] = []
 
     /// With `unreachable` the first endpoint is one that nobody listens on.
@@ -156,7 +156,7 @@ final class ClientFixture {
             configuration.dialer = try configuration.security.makeDialer(application: "h2")
             (configuration.security.certificateFile, configuration.security.keyFile) = ("client.pem", "client-key.pem")
         }
-        client = try EtcdClient(configuration)
+        client = try BlockingClient(configuration)
         client.timeout = 60
         for path in paths { members.append(try ScriptedMember(client.loop, path: path)) }
     }

@@ -29,7 +29,7 @@ final class RecorderSession: WatchReceiver {
     private let source: ClientConfiguration
     private let endpoint: Endpoint
     private let queue: ChangeQueue
-    private var client: EtcdClient?
+    private var client: BlockingClient?
     private var watcher: WatchCall.Watcher?
     private var recording: Recording?
     private var end: End?
@@ -65,7 +65,7 @@ final class RecorderSession: WatchReceiver {
     func run(_ choose: (Etcdserverpb.ResponseHeader) -> (Recording, isInDoubt: Bool)) -> End {
         var configuration = source
         configuration.endpoints = [endpoint]
-        do throws(ClientError) { client = try EtcdClient(configuration) } catch { return failure(error) }
+        do throws(ClientError) { client = try BlockingClient(configuration) } catch { return failure(error) }
         defer {
             watcher = nil
             client.take()?.close()

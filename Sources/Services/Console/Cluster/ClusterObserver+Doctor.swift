@@ -55,8 +55,8 @@ extension ClusterObserver {
     private static func examine(_ configuration: ClientConfiguration, isOwnUser: Bool, _ settings: ClusterDesk.Settings, namesKeys: inout Bool)
         -> PlainAnswer
     {
-        let client: EtcdClient
-        do throws(ClientError) { client = try EtcdClient(configuration) } catch { return Failure.answer(error.code, error.message) }
+        let client: BlockingClient
+        do throws(ClientError) { client = try BlockingClient(configuration) } catch { return Failure.answer(error.code, error.message) }
         if !isOwnUser { client.metadata = [gatewayField.name: gatewayField.value] }
         var options = Examination.Options(patience: observation, dialer: settings.httpDialer)
         (options.visitsPeerPorts, options.isForConsole) = (false, true)

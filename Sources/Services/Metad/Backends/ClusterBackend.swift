@@ -63,9 +63,9 @@ final class ClusterBackend: MetadataBackend, TimerHandler {
     }
 
     /// A transaction may not delete a key that it puts, so that a replace deletes what lies between its keys, which are in ascending order.
-    private static func gaps(in range: KeyRange, between keys: [[UInt8]]) -> [KeyRange] {
+    private static func gaps(in range: RawKeyRange, between keys: [[UInt8]]) -> [RawKeyRange] {
         let inside = keys.filter { !$0.lexicographicallyPrecedes(range.key) && $0.lexicographicallyPrecedes(range.end) }
-        return zip([range.key] + inside.map { $0 + [0] }, inside + [range.end]).filter { $0.lexicographicallyPrecedes($1) }.map(KeyRange.range)
+        return zip([range.key] + inside.map { $0 + [0] }, inside + [range.end]).filter { $0.lexicographicallyPrecedes($1) }.map(RawKeyRange.range)
     }
 
     /// A member limits the sum of the operations on each level of nesting (--max-txn-ops, 128 by default), so that three levels take 42³.

@@ -25,7 +25,7 @@ struct MetadataKeys {
     }
 
     /// The ranges to follow. Without a prefix, that of the data contains the others.
-    var ranges: [KeyRange] { (data.isEmpty ? [data] : [data, mapping, rules]).map { .prefix($0 + [MetadataPath.slash]) } }
+    var ranges: [RawKeyRange] { (data.isEmpty ? [data] : [data, mapping, rules]).map { .prefix($0 + [MetadataPath.slash]) } }
 
     static func isReserved(_ key: [UInt8]) -> Bool { isBelow(key, reservedBytes) || key == reservedBytes }
 
@@ -43,11 +43,11 @@ struct MetadataKeys {
     }
 
     /// The keys at and below `path`, in ascending order.
-    func ranges(of path: MetadataPath, in space: MetadataSpace) -> [KeyRange] {
+    func ranges(of path: MetadataPath, in space: MetadataSpace) -> [RawKeyRange] {
         let key = prefix(of: space) + path.bytes
-        let below = KeyRange.prefix(key + [MetadataPath.slash])
+        let below = RawKeyRange.prefix(key + [MetadataPath.slash])
         guard key.isEmpty else { return path.names.isEmpty ? [below] : [.range(key, key + [0]), below] }
-        let own = KeyRange.prefix(Self.reservedBytes + [MetadataPath.slash])
+        let own = RawKeyRange.prefix(Self.reservedBytes + [MetadataPath.slash])
         return [.range(below.key, Self.reservedBytes), .range(Self.reservedBytes + [0], own.key), .range(own.end, below.end)]
     }
 }

@@ -110,7 +110,7 @@ package final class BundleCollector {
 
     /// Includes a channel without the user, because a login needs a quorum.
     private func channels(to endpoint: Endpoint) -> [Channel] {
-        let client: EtcdClient = examination.client
+        let client: BlockingClient = examination.client
         var anonymous: ClientConfiguration = client.configuration
         guard !anonymous.user.isEmpty else { return [client.channel(to: endpoint)] }
         (anonymous.user, anonymous.password, anonymous.token) = ("", "", nil)

@@ -106,7 +106,7 @@ struct AdminContext {
 
     /// A member announces its client URLs through the log, so it serves when they are listed.
     private func awaitReturn(of names: [String]) throws(ExitError) {
-        let client: EtcdClient = try command.client()
+        let client: BlockingClient = try command.client()
         client.channel.onAttemptFailed = nil
         let awaited: [EtcdConfiguration.Member] = (founders + joiners).filter { names.contains($0.name) }
         let limit: Instant = Clock.now + wait
@@ -123,7 +123,7 @@ struct AdminContext {
     }
 
     /// Repeats `step` while it fails for a reason that passes. It may have had its effect before, so it has to look at the members first.
-    func patiently<Value>(_ action: String, whenDown: String = "", _ step: (EtcdClient) throws(ClientError) -> Value) throws(ExitError) -> Value {
+    func patiently<Value>(_ action: String, whenDown: String = "", _ step: (BlockingClient) throws(ClientError) -> Value) throws(ExitError) -> Value {
         func advice(_ error: ClientError) -> String {
             if error.known == .userEmpty || error.known == .permissionDenied { return ". Sign in as root: set ETCDCTL_USER=root:PASSWORD" }
             return error.passes && !whenDown.isEmpty ? ". \(whenDown)" : ""
@@ -148,7 +148,7 @@ extension ClientError {
     fileprivate var passes: Bool { isUnavailable || isTimeout || known == .learnerNotReady || known == .memberNotEnoughStarted }
 }
 
-extension EtcdClient {
+extension BlockingClient {
     /// An address at which that very member answers.
     func answeringEndpoint(of listed: Etcdserverpb.Member) -> Endpoint? {
         listed.clientURLs.map { Endpoint($0) }.first { (try? status(of: $0))?.message.header?.memberID == listed.id }

@@ -35,7 +35,7 @@ enum MemberRemoval {
     }
 
     private static func checkMajority(of remaining: [Etcdserverpb.Member], without name: String, _ admin: AdminContext) throws(ExitError) {
-        let client: EtcdClient = try admin.command.client()
+        let client: BlockingClient = try admin.command.client()
         let answering: Int = remaining.compactMap(client.answeringEndpoint).count
         guard answering <= remaining.count / 2 else { return }
         throw ExitError(

@@ -82,7 +82,7 @@ struct MemberRestore {
         try offline { () throws(ToolError) in try replacement.stopMembers(timeout: admin.wait) }
         guard let listed, !usesFolder else { return }
         // A running member whose files were deleted holds no lock in the folder, but it still follows the request to stop.
-        let client: EtcdClient = try admin.command.client()
+        let client: BlockingClient = try admin.command.client()
         client.channel.onAttemptFailed = nil
         while let endpoint = client.answeringEndpoint(of: listed) {
             guard Clock.now < limit else {

@@ -52,7 +52,7 @@ struct StartupCheck {
 
     /// Returns the members that keep the cluster from starting. The list is empty if the cluster has started.
     private func awaitStart() throws(ExitError) -> [EtcdConfiguration.Member] {
-        let client: EtcdClient = try admin.command.client()
+        let client: BlockingClient = try admin.command.client()
         client.channel.onAttemptFailed = nil
         client.timeout = 0.5
         defer { client.close() }
@@ -70,7 +70,7 @@ struct StartupCheck {
         return []
     }
 
-    private func isServing(_ client: EtcdClient) -> Bool {
+    private func isServing(_ client: BlockingClient) -> Bool {
         do throws(ClientError) {
             _ = try client.memberList()
             return true

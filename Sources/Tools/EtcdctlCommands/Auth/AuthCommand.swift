@@ -36,7 +36,7 @@ enum AuthCommand {
         }.countingItsArguments
     }
 
-    private static func makeRoot(_ client: EtcdClient) throws(ClientError) {
+    private static func makeRoot(_ client: BlockingClient) throws(ClientError) {
         do throws(ClientError) { _ = try client.roleAdd("root") } catch {
             // The role may exist, without having been granted to the user.
             guard error.known == .roleAlreadyExist else { throw error }

@@ -78,7 +78,7 @@ enum RoleCommand {
         if end.isEmpty { return Array("\t".utf8) + key + Array("\n".utf8) }
         var line = Array("\t[".utf8) + key + Array(", ".utf8)
         line += end == [0] ? Array("<open ended>".utf8) : end + Array(")".utf8)
-        if !key.isEmpty, KeyRange.end(ofPrefix: key) == end { line += Array(" (prefix ".utf8) + key + Array(")".utf8) }
+        if !key.isEmpty, RawKeyRange.end(ofPrefix: key) == end { line += Array(" (prefix ".utf8) + key + Array(")".utf8) }
         return line + Array("\n".utf8)
     }
 

@@ -65,7 +65,7 @@ enum RolePermission {
     }
 
     /// The keys that `<key> [endkey]`, `--prefix` and `--from-key` select. Unlike other commands these take an empty key, for all keys.
-    private static func range(_ arguments: ArraySlice<String>, _ invocation: Invocation) throws(ExitError) -> KeyRange {
+    private static func range(_ arguments: ArraySlice<String>, _ invocation: Invocation) throws(ExitError) -> RawKeyRange {
         let keys = arguments.map { Array($0.utf8) }
         let (prefix, fromKey) = (invocation.bool("prefix"), invocation.bool("from-key"))
         if keys.count > 1 {

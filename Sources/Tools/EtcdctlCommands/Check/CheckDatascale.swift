@@ -45,7 +45,7 @@ enum CheckDatascale {
         }
     }
 
-    private static func run(_ load: Load, _ client: EtcdClient, _ prefix: String) -> CheckLoad {
+    private static func run(_ load: Load, _ client: BlockingClient, _ prefix: String) -> CheckLoad {
         let writes = CheckLoad(client, prefix: prefix, valueBytes: valueBytes, clients: load.clients)
         var sent = 0
         CheckSteps.run(client, total: load.keys) { now in
@@ -60,7 +60,7 @@ enum CheckDatascale {
     }
 
     /// The server's memory according to its /metrics, in bytes.
-    private static func memory(_ endpoint: Endpoint, _ client: EtcdClient) throws(ExitError) -> Double {
+    private static func memory(_ endpoint: Endpoint, _ client: BlockingClient) throws(ExitError) -> Double {
         let security = client.configuration.security
         let text = endpoint.text.contains("://") ? endpoint.text : (security.isDefault ? "https://" : "http://") + endpoint.text
         do throws(HTTP1ClientFailure) {

@@ -8,7 +8,7 @@ import EtcdctlCore
 
 /// Writes keys from many clients at once, and records how long each write took.
 final class CheckLoad {
-    private let client: EtcdClient
+    private let client: BlockingClient
     private let prefix: String
     private let valueBytes: Int
     private let clients: Int
@@ -17,7 +17,7 @@ final class CheckLoad {
     private(set) var seconds: [Double] = []
     private(set) var errors: [String] = []
 
-    init(_ client: EtcdClient, prefix: String, valueBytes: Int, clients: Int) {
+    init(_ client: BlockingClient, prefix: String, valueBytes: Int, clients: Int) {
         self.client = client
         self.prefix = prefix
         self.valueBytes = valueBytes

@@ -41,7 +41,7 @@ enum CheckPerf {
         }
     }
 
-    private static func run(_ load: Load, _ client: EtcdClient, _ prefix: String) -> CheckLoad {
+    private static func run(_ load: Load, _ client: BlockingClient, _ prefix: String) -> CheckLoad {
         let writes = CheckLoad(client, prefix: prefix, valueBytes: 1024, clients: load.clients)
         let begun = Clock.now
         let end = begun + .seconds(Int64(seconds))

@@ -27,7 +27,7 @@ enum CheckSteps {
     }
 
     /// `remedy` is the end of the message, which differs between the checks.
-    static func refuseUsedPrefix(_ prefix: String, _ client: EtcdClient, remedy: String) throws(ExitError) {
+    static func refuseUsedPrefix(_ prefix: String, _ client: BlockingClient, remedy: String) throws(ExitError) {
         var options = GetOptions()
         options.limit = 1
         let found = try attempt { () throws(ClientError) in try client.get(.prefix(Array(prefix.utf8)), options) }
@@ -38,7 +38,7 @@ enum CheckSteps {
 
     /// Turns the client's loop until `work` returns nil, and shows a bar of `total` steps with the number that `work` returns,
     /// five times a second.
-    static func run(_ client: EtcdClient, total: Int, _ work: (Instant) -> (done: Int, turnUntil: Instant)?) {
+    static func run(_ client: BlockingClient, total: Int, _ work: (Instant) -> (done: Int, turnUntil: Instant)?) {
         let begun = Clock.now
         var bar = CountBar(total: total, now: begun)
         Terminal.print(bar.line(now: begun))
@@ -57,7 +57,7 @@ enum CheckSteps {
     }
 
     /// Deletes the keys, then compacts and defragments if requested.
-    static func cleanUp(_ prefix: String, _ context: CommandContext, _ client: EtcdClient) throws(ExitError) {
+    static func cleanUp(_ prefix: String, _ context: CommandContext, _ client: BlockingClient) throws(ExitError) {
         // Each of these steps may take any time.
         client.waitWhileMemberLives()
         let deleted = try attempt { () throws(ClientError) in try client.delete(.prefix(Array(prefix.utf8))) }

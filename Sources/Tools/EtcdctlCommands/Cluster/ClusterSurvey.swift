@@ -27,7 +27,7 @@ final class ClusterSurvey {
         var isAwaited: Bool { fencing == nil && (refusesAsLearner ? openCalls.contains(.status) : !openCalls.isEmpty) }
     }
 
-    private let client: EtcdClient
+    private let client: BlockingClient
     private let given: [Endpoint]
     private let patience: Interval
     private var addresses: [Endpoint: Address] = [:]
@@ -50,7 +50,7 @@ final class ClusterSurvey {
         return ClusterHealth(try ClusterSurvey(client, context.endpoints, patience).run())
     }
 
-    private init(_ client: EtcdClient, _ given: [Endpoint], _ patience: Interval) {
+    private init(_ client: BlockingClient, _ given: [Endpoint], _ patience: Interval) {
         self.client = client
         self.given = given
         self.patience = patience

@@ -39,7 +39,7 @@ enum EndpointHealth {
     }
 
     /// Checks all endpoints at once; the rows are in the order of the answers.
-    private static func check(_ endpoints: [Endpoint], _ client: EtcdClient) -> [Row] {
+    private static func check(_ endpoints: [Endpoint], _ client: BlockingClient) -> [Row] {
         var rows: [Row] = []
         let deadline = client.deadline
         for endpoint in endpoints {

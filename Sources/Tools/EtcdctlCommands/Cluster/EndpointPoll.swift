@@ -23,7 +23,7 @@ enum EndpointPoll {
     private static let grace = Interval.seconds(1)
 
     /// The answers in the order of the endpoints, as far as they have come within the client's timeout.
-    static func ask(_ endpoints: [Endpoint], _ client: EtcdClient, isEnough: (Answer) -> Bool) -> [Answer] {
+    static func ask(_ endpoints: [Endpoint], _ client: BlockingClient, isEnough: (Answer) -> Bool) -> [Answer] {
         var answers = endpoints.map { Answer(endpoint: $0) }
         var open = 2 * endpoints.count
         var calls: [UnaryCall] = []

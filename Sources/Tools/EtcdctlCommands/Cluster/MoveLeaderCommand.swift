@@ -25,7 +25,7 @@ enum MoveLeaderCommand {
     }
 
     /// The leader and its endpoint: only the leader itself can transfer its leadership.
-    private static func leader(_ context: CommandContext, _ client: EtcdClient) throws(ExitError) -> (UInt64, Endpoint) {
+    private static func leader(_ context: CommandContext, _ client: BlockingClient) throws(ExitError) -> (UInt64, Endpoint) {
         // An endpoint that is down must not keep the leadership from being moved.
         let answers = EndpointPoll.ask(context.endpoints, client, isEnough: \.leads)
         let leaders = answers.filter(\.leads)

@@ -11,7 +11,7 @@ import EtcdctlCore
 /// may deny both. The client's thread.
 struct TimelineSurvey {
     private let context: CommandContext
-    private let client: EtcdClient
+    private let client: BlockingClient
     private let patience: Interval
 
     init(_ context: CommandContext) throws(ExitError) {
@@ -111,7 +111,7 @@ struct TimelineSurvey {
 
 extension CommandContext {
     /// For the members' HTTP pages, with the client's certificates.
-    func httpDialer(_ client: EtcdClient) throws(ExitError) -> Dialer {
+    func httpDialer(_ client: BlockingClient) throws(ExitError) -> Dialer {
         let dialer: Dialer
         do throws(ClientError) { dialer = try client.configuration.security.makeDialer(application: nil) } catch {
             throw .arguments(error.description)

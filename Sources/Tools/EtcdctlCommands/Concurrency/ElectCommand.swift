@@ -33,7 +33,7 @@ enum ElectCommand {
         }
     }
 
-    private static func campaign(_ name: String, _ proposal: String, _ client: EtcdClient, _ output: Output) throws(ExitError) {
+    private static func campaign(_ name: String, _ proposal: String, _ client: BlockingClient, _ output: Output) throws(ExitError) {
         // limits.tsv, "session TTL of the client concurrency library".
         let session = try LeasedSession(client, seconds: 60)
         let request = V3electionpb.CampaignRequest.with {
@@ -47,7 +47,7 @@ enum ElectCommand {
         try session.holdUntilInterrupted(prefix: "elect: ")
     }
 
-    private static func observe(_ name: String, _ client: EtcdClient, _ output: Output) throws(ExitError) {
+    private static func observe(_ name: String, _ client: BlockingClient, _ output: Output) throws(ExitError) {
         var isInterrupted = false
         Signals.block()
         let signals = try? Signals(client.loop) { _ in isInterrupted = true }

@@ -8,12 +8,12 @@ import EtcdWire
 final class HeldKey: WatchReceiver, TimerHandler {
     let key: [UInt8]
     private(set) var isGone = false
-    private let client: EtcdClient
+    private let client: BlockingClient
     private var question: UnaryCall?
     private var watcher: WatchCall.Watcher?
     private var timer = TimerID.none
 
-    init(_ key: [UInt8], _ client: EtcdClient) {
+    init(_ key: [UInt8], _ client: BlockingClient) {
         self.key = key
         self.client = client
         look()

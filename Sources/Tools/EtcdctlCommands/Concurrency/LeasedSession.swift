@@ -11,7 +11,7 @@ import EtcdctlCore
 ///
 /// Exit status 1 (`etcdctl lock`, `elect`, `lease keep-alive`): The lock, the leadership or the lease was lost.
 final class LeasedSession {
-    let client: EtcdClient
+    let client: BlockingClient
     private(set) var lease: Int64 = 0
     /// The lease has ended, so another client may hold the lock.
     private(set) var isExpired = false
@@ -23,7 +23,7 @@ final class LeasedSession {
     private var signals: Signals?
 
     /// Grants the lease. SIGINT and SIGTERM do not end the process from now on.
-    init(_ client: EtcdClient, seconds: Int64) throws(ExitError) {
+    init(_ client: BlockingClient, seconds: Int64) throws(ExitError) {
         self.client = client
         let begun = Clock.now
         lease = try attempt { () throws(ClientError) in

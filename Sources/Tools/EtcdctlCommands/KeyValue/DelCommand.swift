@@ -35,7 +35,7 @@ enum DelCommand {
     ]
 
     struct Request {
-        let range: KeyRange
+        let range: RawKeyRange
         let previous: Bool
     }
 
@@ -44,8 +44,8 @@ enum DelCommand {
         guard (1...2).contains(arguments.count) else {
             throw .arguments("del command needs one argument as key and an optional argument as range_end")
         }
-        try KeyRange.checkFlags(invocation)
-        let request: Request = Request(range: try KeyRange(invocation), previous: invocation.bool("prev-kv"))
+        try RawKeyRange.checkFlags(invocation)
+        let request: Request = Request(range: try RawKeyRange(invocation), previous: invocation.bool("prev-kv"))
         if arguments.count == 2, !invocation.bool("range") { try confirmRange(from: arguments[0], to: arguments[1]) }
         return request
     }

@@ -41,7 +41,7 @@ enum GetCommand {
 
     /// Reads by RangeStream. Plain output is printed as it comes; other formats need the whole answer, which is returned.
     private static func download(
-        _ client: EtcdClient, _ request: Request, _ output: Output, valueOnly: Bool
+        _ client: BlockingClient, _ request: Request, _ output: Output, valueOnly: Bool
     ) throws(ExitError) -> Etcdserverpb.RangeResponse {
         var whole = Etcdserverpb.RangeResponse()
         try attempt { () throws(ClientError) in
@@ -78,7 +78,7 @@ enum GetCommand {
     ]
 
     struct Request {
-        let range: KeyRange
+        let range: RawKeyRange
         let options: GetOptions
     }
 
@@ -86,7 +86,7 @@ enum GetCommand {
         guard !invocation.arguments.isEmpty else {
             throw .arguments("get command needs one argument as key and an optional argument as range_end")
         }
-        try KeyRange.checkFlags(invocation)
+        try RawKeyRange.checkFlags(invocation)
         var options = GetOptions()
         options.keysOnly = invocation.bool("keys-only")
         options.countOnly = invocation.bool("count-only")
@@ -98,7 +98,7 @@ enum GetCommand {
         case "l": break
         case let other: throw .feature("unknown consistency flag \(GoText.quote(other))")
         }
-        let range = try KeyRange(invocation)
+        let range = try RawKeyRange(invocation)
         options.limit = invocation.int("limit")
         options.revision = max(0, invocation.int("rev"))
         try sort(invocation, &options)

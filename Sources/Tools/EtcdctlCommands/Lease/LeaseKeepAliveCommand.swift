@@ -29,7 +29,7 @@ enum LeaseKeepAliveCommand {
         }
     }
 
-    private static func keep(_ id: Int64, _ client: EtcdClient, _ output: Output) throws(ExitError) {
+    private static func keep(_ id: Int64, _ client: BlockingClient, _ output: Output) throws(ExitError) {
         var end: ExitError?
         var isOver = false
         let keeper = client.keepAlive(id) { outcome in

@@ -36,7 +36,7 @@ enum DefragCommand {
     }
 
     /// Prints the outcome; true if it is done.
-    private static func defragment(_ endpoint: Endpoint, _ client: EtcdClient) -> Bool {
+    private static func defragment(_ endpoint: Endpoint, _ client: BlockingClient) -> Bool {
         let progress = DefragProgress(endpoint, client)
         defer { progress.cancel() }
         let (begun, limit) = (Clock.now, client.deadline)

@@ -9,13 +9,13 @@ import EtcdctlCore
 /// it shows the time, and how much there is to copy. Loop's thread.
 final class DefragProgress: TimerHandler {
     private let endpoint: Endpoint
-    private let client: EtcdClient
+    private let client: BlockingClient
     private let begun = Clock.now
     private var timer = TimerID.none
     private var question: UnaryCall?
     private var sizes = ""
 
-    init(_ endpoint: Endpoint, _ client: EtcdClient) {
+    init(_ endpoint: Endpoint, _ client: BlockingClient) {
         self.endpoint = endpoint
         self.client = client
         timer = client.loop.schedule(begun + .seconds(1), self)

@@ -30,7 +30,7 @@ enum SnapshotChoice {
     }
 
     /// Sends a linearizable read on the connection that the snapshot will use. A member answers it once it has every acknowledged write.
-    static func requireCurrent(_ client: EtcdClient) throws(ExitError) {
+    static func requireCurrent(_ client: BlockingClient) throws(ExitError) {
         var options: GetOptions = GetOptions()
         options.countOnly = true
         do throws(ClientError) { _ = try client.get(.key(Array("health".utf8)), options) } catch {

@@ -64,7 +64,7 @@ enum SnapshotSave {
     /// A member that answers pings may need long for its first byte, but one whose disk hangs never sends it.
     private static let silenceMax = Interval.seconds(600)
 
-    private static func save(to place: OutputPlace, _ client: EtcdClient, _ context: CommandContext) throws(SnapshotSink.Failure) {
+    private static func save(to place: OutputPlace, _ client: BlockingClient, _ context: CommandContext) throws(SnapshotSink.Failure) {
         switch place {
         // Signals are handled, so that an interrupted command removes the incomplete file. Threads of its writer must not get them.
         case .file: Signals.block()
@@ -96,7 +96,7 @@ enum SnapshotSave {
         try sink.finish()
     }
 
-    private static func download(into sink: SnapshotSink, _ client: EtcdClient, _ context: CommandContext) throws(SnapshotSink.Failure) {
+    private static func download(into sink: SnapshotSink, _ client: BlockingClient, _ context: CommandContext) throws(SnapshotSink.Failure) {
         let (logger, endpoint) = (context.logger, client.channel.configuration.endpoints[0].text)
         let timeout = context.invocation.duration("command-timeout")
         let silence = context.hasOwnTimeout ? timeout : silenceMax

@@ -13,7 +13,7 @@ enum VersionCommand {
     }
 
     /// The last line of `snapshot save` from 3.6 on. Members of 3.5 have no such version.
-    static func printStorageVersion(of endpoint: Endpoint, _ client: EtcdClient) {
+    static func printStorageVersion(of endpoint: Endpoint, _ client: BlockingClient) {
         guard let version = try? client.status(of: endpoint).message.storageVersion, !version.isEmpty else { return }
         Terminal.print("Server version \(version)\n")
     }

@@ -52,7 +52,7 @@ enum MakeMirrorCommand {
         .string("dest-password", "password for --dest-user, which must then be only a name"),
     ]
 
-    private static func destination(_ context: CommandContext) throws(ExitError) -> EtcdClient {
+    private static func destination(_ context: CommandContext) throws(ExitError) -> BlockingClient {
         var security = ClientSecurity()
         func file(_ flag: String) -> String? { context.text(flag).isEmpty ? nil : context.text(flag) }
         security.certificateFile = file("dest-cert")
@@ -64,7 +64,7 @@ enum MakeMirrorCommand {
         (configuration.user, configuration.password) = CommandContext.login(
             context.text("dest-user"), context.text("dest-password"), question: "Destination Password: ")
         do throws(ClientError) {
-            let client = try EtcdClient(configuration)
+            let client = try BlockingClient(configuration)
             client.timeout = context.commandTimeout
             return client
         } catch {

@@ -117,7 +117,7 @@ enum QuotaCommand {
         return limit
     }
 
-    private static func missing(_ prefix: [UInt8], _ client: EtcdClient) -> ExitError {
+    private static func missing(_ prefix: [UInt8], _ client: BlockingClient) -> ExitError {
         client.channel.onAttemptFailed = nil
         let all = ((try? client.get(.prefix(QuotaRule.keyPrefix)))?.message.kvs ?? []).map { Array($0.key.dropFirst(QuotaRule.keyPrefix.count)) }
         // The near miss may be a folder above a quota.

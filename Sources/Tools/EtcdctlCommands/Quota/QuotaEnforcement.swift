@@ -13,7 +13,7 @@ enum QuotaEnforcement {
     private static let namespaceHint = "a quota that is set through a proxy with --namespace has no effect"
 
     /// What the operator should be told. `key`: of the quota.
-    static func doubts(about key: [UInt8], _ context: CommandContext, _ client: EtcdClient) -> [String] {
+    static func doubts(about key: [UInt8], _ context: CommandContext, _ client: BlockingClient) -> [String] {
         let effect = "writes through members that run upstream etcd are counted, but never refused"
         guard let list = try? client.memberList(linearizable: false) else { return ["the members cannot be listed; \(effect)"] }
         // A proxy with --advertise-client-url lists itself, without a header.
@@ -36,7 +36,7 @@ enum QuotaEnforcement {
     }
 
     /// Our members answer the proxy's form of a status request without their version. The official etcd gives its usual answer, or wants a user.
-    private static func ask(_ members: [Etcdserverpb.Member], _ client: EtcdClient, patience: Interval) -> [UInt64: (
+    private static func ask(_ members: [Etcdserverpb.Member], _ client: BlockingClient, patience: Interval) -> [UInt64: (
         isOurs: Bool, endpoint: Endpoint
     )] {
         var answers: [UInt64: (isOurs: Bool, endpoint: Endpoint)] = [:]
@@ -66,7 +66,7 @@ enum QuotaEnforcement {
         return answers
     }
 
-    private static func isMissing(_ key: [UInt8], at endpoint: Endpoint, _ client: EtcdClient) -> Bool {
+    private static func isMissing(_ key: [UInt8], at endpoint: Endpoint, _ client: BlockingClient) -> Bool {
         let request = GetOptions().request(.key(key))
         return (try? client.call(.range, request, returning: Etcdserverpb.RangeResponse.self, on: client.channel(to: endpoint)))?.count == 0
     }

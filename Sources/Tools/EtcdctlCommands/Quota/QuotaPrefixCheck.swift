@@ -10,7 +10,7 @@ import MVCC
 /// wildcard or a list is refused. The user need not be allowed to read any key.
 struct QuotaPrefixCheck {
     let prefix: [UInt8]
-    let client: EtcdClient
+    let client: BlockingClient
 
     /// What the operator should be told.
     func doubts(about rule: QuotaRule) throws(ExitError) -> [String] {
@@ -39,7 +39,7 @@ struct QuotaPrefixCheck {
 
     private func doubtAboutPrefix() throws(ExitError) -> String? {
         guard !prefix.isEmpty else { return "the prefix is empty, so this quota is for all keys of the cluster" }
-        let (range, folder) = (KeyRange.prefix(prefix), KeyRange.prefix(prefix + [Neighbours.slash]))
+        let (range, folder) = (RawKeyRange.prefix(prefix), RawKeyRange.prefix(prefix + [Neighbours.slash]))
         let keys = firstKeys(range)
         guard keys?.isEmpty == false else {
             var miss = NearMiss(prefix)
@@ -58,7 +58,7 @@ struct QuotaPrefixCheck {
     }
 
     /// Nil if they cannot be read.
-    private func firstKeys(_ range: KeyRange) -> [[UInt8]]? {
+    private func firstKeys(_ range: RawKeyRange) -> [[UInt8]]? {
         var options = GetOptions()
         (options.limit, options.keysOnly) = (2, true)
         return try? client.get(range, options).message.kvs.map(\.key)

@@ -27,7 +27,7 @@ final class SiteClient {
     private(set) var hasHeardGiven: Bool = false
     /// The members that have answered at one of the given endpoints. They may have answered sooner at an advertised one.
     private(set) var named: Set<UInt64> = []
-    private let client: EtcdClient
+    private let client: BlockingClient
     let given: [Endpoint]
     private let login: (user: String, password: String)
     private var chosen: Endpoint?
@@ -41,7 +41,7 @@ final class SiteClient {
         guard context.output.format == .simple else { throw context.output.unsupported }
         login = (configuration.user, configuration.password)
         (configuration.user, configuration.password) = ("", "")
-        client = try attempt { () throws(ClientError) in try EtcdClient(configuration) }
+        client = try attempt { () throws(ClientError) in try BlockingClient(configuration) }
         patience = context.hasOwnTimeout ? context.invocation.duration("command-timeout") : .seconds(10)
         client.timeout = patience.seconds
         given = context.endpoints

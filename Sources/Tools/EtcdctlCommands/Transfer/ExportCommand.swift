@@ -87,7 +87,7 @@ enum ExportCommand {
         -> String
     {
         let prefix = context.arguments.first.map(ByteText.bytes) ?? []
-        let range = KeyRange.prefix(prefix)
+        let range = RawKeyRange.prefix(prefix)
         var revision = context.int("rev")
         do throws(ClientError) {
             let newest = try cluster.revision(reading: range.key)

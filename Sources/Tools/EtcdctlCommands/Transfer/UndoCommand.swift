@@ -90,7 +90,7 @@ enum UndoCommand {
     /// `earlier` visits the keys that a range had.
     private static func plan(
         _ selection: UndoSelection, _ cluster: PatientClient, _ context: CommandContext, at revision: Int64,
-        _ earlier: @escaping (KeyRange, KeyPlan, KeyPlan.Visit) throws(ClientError) -> Void
+        _ earlier: @escaping (RawKeyRange, KeyPlan, KeyPlan.Visit) throws(ClientError) -> Void
     ) throws(ClientError) -> KeyPlan {
         let mode: KeyPlan.Mode = context.bool("only-missing") ? .onlyMissing : context.bool("keep-new") ? .keepNew(since: revision) : .exact
         return try KeyPlan.make(cluster, reading: selection.ranges[0].key, dropsLostLeases: context.bool("without-lease")) {
@@ -155,13 +155,14 @@ enum UndoCommand {
         try UndoFileCheck(stored: stored, plan: made, context: context).run()
         let source = "\(path) at revision \(revision)"
         try UndoSelectionCheck(selection: selection, cluster: cluster, context: context) { miss in
-            try? stored.forEach(key: KeyRange.all.key, end: KeyRange.all.end, at: revision) { miss.consider($0.key) }
+            try? stored.forEach(key: RawKeyRange.all.key, end: RawKeyRange.all.end, at: revision) { miss.consider($0.key) }
         }.run(made, source: source)
         return (made, source)
     }
 
     /// Throws the errors of `visit`, and returns that of the file.
-    private static func read(_ stored: StoredKeys, _ range: KeyRange, at revision: Int64, _ visit: KeyPlan.Visit) throws(ClientError) -> ToolError? {
+    private static func read(_ stored: StoredKeys, _ range: RawKeyRange, at revision: Int64, _ visit: KeyPlan.Visit) throws(ClientError) -> ToolError?
+    {
         var failure: ClientError?
         do throws(ToolError) {
             try stored.forEach(key: range.key, end: range.end, at: revision) { pair throws(ToolError) in

@@ -11,7 +11,7 @@ import Service
 /// Unlike the proxy's relay, it lends its identity. Repeats calls and replaces tokens as every command of etcdctl does. Loop's thread.
 final class ClusterCalls: GRPCService {
     unowned var server: HTTPServer!
-    private let client: EtcdClient
+    private let client: BlockingClient
     private let table = ServiceTable()
     private let usage: RangeUsage
     /// The user of etcdctl's own calls, if that is known.
@@ -30,7 +30,7 @@ final class ClusterCalls: GRPCService {
         }
     }
 
-    init(_ client: EtcdClient, ownName: String?) {
+    init(_ client: BlockingClient, ownName: String?) {
         self.client = client
         self.ownName = ownName
         usage = RangeUsage(client.loop)

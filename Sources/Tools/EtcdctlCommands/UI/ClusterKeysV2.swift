@@ -12,7 +12,7 @@ final class ClusterKeysV2: HTTPService {
     private let login: String?
     private var running: [StreamHandle: Exchange] = [:]
 
-    init(_ client: EtcdClient, dialer: Dialer) {
+    init(_ client: BlockingClient, dialer: Dialer) {
         let configuration = client.configuration
         var limits = HTTP1ClientLimits()
         limits.connectTimeout = configuration.limits.dialTimeout

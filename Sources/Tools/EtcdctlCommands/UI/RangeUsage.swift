@@ -64,7 +64,7 @@ final class RangeUsage: TurnHandler {
 
         fileprivate func run() -> Result<Bytes, GRPCStatus> {
             do {
-                let client = try EtcdClient(configuration)
+                let client = try BlockingClient(configuration)
                 defer { client.close() }
                 client.timeout = timeout
                 let source = UsageSource(rangesOf: client, userName: userName) { [self] in isWanted.load(ordering: .relaxed) }

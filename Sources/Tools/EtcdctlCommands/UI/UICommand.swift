@@ -93,7 +93,7 @@ enum UICommand {
     }
 
     /// Throws unless a member answers. Returns false if that member has no leader. The call has no login, which would need a quorum.
-    private static func reach(_ client: EtcdClient, _ endpoints: String) throws(ExitError) -> Bool {
+    private static func reach(_ client: BlockingClient, _ endpoints: String) throws(ExitError) -> Bool {
         var configuration = client.configuration
         configuration.user = ""
         let channel = Channel(client.loop, configuration)
@@ -109,7 +109,7 @@ enum UICommand {
     }
 
     /// Checks the password. Returns the user of the console's calls; empty if there is none, or it is unknown.
-    private static func user(of client: EtcdClient, hasLeader: Bool) throws(ExitError) -> String {
+    private static func user(of client: BlockingClient, hasLeader: Bool) throws(ExitError) -> String {
         let (user, password) = (client.configuration.user, client.configuration.password)
         guard !user.isEmpty else {
             // The name in a certificate counts only while the cluster has users.

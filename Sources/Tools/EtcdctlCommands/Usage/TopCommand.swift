@@ -71,7 +71,7 @@ enum TopCommand {
         return (request, SummedTraffic.View(order: order, limit: Int(try context.int("limit", in: 0...Int64.max)), separator: request.separator))
     }
 
-    private static func ask(_ endpoints: [Endpoint], _ request: Usagepb.TopRequest, _ client: EtcdClient) -> (SummedTraffic, [ExitError]) {
+    private static func ask(_ endpoints: [Endpoint], _ request: Usagepb.TopRequest, _ client: BlockingClient) -> (SummedTraffic, [ExitError]) {
         var (traffic, failures) = (SummedTraffic(), [ExitError]())
         for endpoint in endpoints {
             do throws(ClientError) {

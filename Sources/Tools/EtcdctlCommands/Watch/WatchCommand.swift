@@ -52,7 +52,7 @@ enum WatchCommand {
 
 /// What to watch, and the program to run for each event.
 struct WatchTarget {
-    let range: KeyRange
+    let range: RawKeyRange
     let options: WatchOptions
     let program: [String]
 

@@ -6,12 +6,12 @@ import EtcdctlCore
 
 /// `watch -i`: each line begins a watch or requests a progress notification; events are printed when they arrive.
 final class WatchDialogue: EventHandler {
-    private let client: EtcdClient
+    private let client: BlockingClient
     private let backlog: WatchBacklog
     private var held: [UInt8] = []
     private var error: ExitError?
 
-    init(_ client: EtcdClient, _ output: Output) {
+    init(_ client: BlockingClient, _ output: Output) {
         self.client = client
         backlog = WatchBacklog(client, output)
     }

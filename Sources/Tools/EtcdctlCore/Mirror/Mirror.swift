@@ -32,7 +32,7 @@ package final class Mirror {
     private static let pageKeys: Int64 = 1000
     private static let examplesMax = 10
 
-    package init(from source: EtcdClient, to destination: EtcdClient, _ names: MirrorNames, operationsMax: Int, prunes: Bool) {
+    package init(from source: BlockingClient, to destination: BlockingClient, _ names: MirrorNames, operationsMax: Int, prunes: Bool) {
         self.source = MirrorEnd("source", source, progress)
         self.destination = MirrorEnd("destination", destination, progress)
         self.names = names
@@ -200,8 +200,8 @@ package final class Mirror {
         options.progressNotify = true
         source.client.watchStream.pollProgress()
         // With --rev, the source may not have reached the first revision yet.
-        let range: KeyRange = .prefix(names.prefix)
-        let watch: Watch = hasSeenRevision ? source.client.watch(range, options, after: revision) : source.client.watch(range, options)
+        let range: RawKeyRange = .prefix(names.prefix)
+        let watch: BlockingWatch = hasSeenRevision ? source.client.watch(range, options, after: revision) : source.client.watch(range, options)
         defer { watch.cancel() }
         var batch = MirrorBatch(operationsMax: operationsMax)
         while true {

@@ -8,7 +8,7 @@ import EtcdWire
 /// may be in the flags.
 final class MirrorEnd {
     let name: String
-    let client: EtcdClient
+    let client: BlockingClient
     var isKnown = false
     private let progress: MirrorProgress
     /// Until then a request that seemed to fail may still be carried out.
@@ -19,14 +19,14 @@ final class MirrorEnd {
     /// Longer than a member waits for a request: five seconds and two election timeouts.
     private static let doubtMax = Interval.seconds(10)
 
-    init(_ name: String, _ client: EtcdClient, _ progress: MirrorProgress) {
+    init(_ name: String, _ client: BlockingClient, _ progress: MirrorProgress) {
         self.name = name
         self.client = client
         self.progress = progress
         silenceMax = GrowingLimit(client.patience ?? .zero)
     }
 
-    func ask<R>(_ question: (EtcdClient) throws(ClientError) -> R) throws(ClientError) -> R {
+    func ask<R>(_ question: (BlockingClient) throws(ClientError) -> R) throws(ClientError) -> R {
         var isWaiting = false
         while true {
             client.silenceMax = client.timeout == nil ? nil : silenceMax.value(now: Clock.now)

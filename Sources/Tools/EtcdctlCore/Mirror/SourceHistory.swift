@@ -22,7 +22,7 @@ struct SourceHistory {
     var lacksStatus: Bool { idleEntries == .min }
 
     /// Whether the source has been restored since the last call. `range` contains keys that the mirror may read.
-    mutating func checkForRestore(of source: MirrorEnd, reading range: KeyRange) throws(ClientError) -> Bool {
+    mutating func checkForRestore(of source: MirrorEnd, reading range: RawKeyRange) throws(ClientError) -> Bool {
         // The index is read before the revision, which makes their difference a lower bound.
         let status: Etcdserverpb.StatusResponse? = try Self.status(of: source)
         var options = GetOptions()
@@ -44,7 +44,7 @@ struct SourceHistory {
     }
 
     /// Identifies the data with which the source began, even after new writes have passed the old revision. Upstream etcd does not report it.
-    private static func origin(_ client: EtcdClient) throws(ClientError) -> UInt64 {
+    private static func origin(_ client: BlockingClient) throws(ClientError) -> UInt64 {
         var outcome: Result<Bytes, GRPCStatus>?
         client.channel.unary(.status, TrackedCall.statusRequest, deadline: min(client.deadline, Clock.now + .seconds(30))) { outcome = $0 }
         while outcome == nil { client.loop.turn() }

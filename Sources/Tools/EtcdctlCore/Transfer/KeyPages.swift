@@ -18,7 +18,7 @@ package final class KeyPages {
     /// The keys of the range; known after the first page.
     package private(set) var total = 0
 
-    package init(_ cluster: PatientClient, _ range: KeyRange, at revision: Int64) {
+    package init(_ cluster: PatientClient, _ range: RawKeyRange, at revision: Int64) {
         self.cluster = cluster
         pages = RangePages(.with { ($0.key, $0.rangeEnd, $0.revision, $0.limit) = (range.key, range.end, revision, 16) }, pinsRevision: false)
     }
@@ -59,7 +59,7 @@ package final class KeyPages {
         pages.fitLimit(to: answer, bytes: Self.pageBytes, keysMax: Self.limitMax)
     }
 
-    private func read(_ client: EtcdClient) throws(ClientError) -> Etcdserverpb.RangeResponse {
+    private func read(_ client: BlockingClient) throws(ClientError) -> Etcdserverpb.RangeResponse {
         while true {
             do throws(ClientError) { return try client.call(.range, pages.request) } catch {
                 guard error.isTimeout || error.code == GRPCCode.resourceExhausted, pages.reduceLimit() else { throw error }

@@ -7,7 +7,7 @@ extension KeyPlan {
     package static func importing(
         _ entries: [ExportFile.Entry], _ prefix: [UInt8], _ cluster: PatientClient, prunes: Bool, dropsLostLeases: Bool
     ) throws(ClientError) -> KeyPlan {
-        let whole = KeyRange.prefix(prefix)
+        let whole = RawKeyRange.prefix(prefix)
         return try KeyPlan.make(cluster, reading: entries.first?.key ?? whole.key, dropsLostLeases: dropsLostLeases) {
             plan throws(ClientError) in
             plan.expected = entries.count
@@ -21,7 +21,7 @@ extension KeyPlan {
         }
     }
 
-    private static func compare(_ entries: ArraySlice<ExportFile.Entry>, pruning: KeyRange?, _ plan: KeyPlan) throws(ClientError) {
+    private static func compare(_ entries: ArraySlice<ExportFile.Entry>, pruning: RawKeyRange?, _ plan: KeyPlan) throws(ClientError) {
         guard let range = pruning ?? entries.last.map({ .range(entries[entries.startIndex].key, $0.key + [0]) }) else { return }
         try plan.compare(range, mode: pruning == nil ? .overwrite : .exact) { visit throws(ClientError) in
             var pair = Mvccpb.KeyValue()

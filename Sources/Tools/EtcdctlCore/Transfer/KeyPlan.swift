@@ -113,7 +113,7 @@ package final class KeyPlan {
 
     /// `wanted` visits the keys that the range should have, in ascending order. Keys that `selects` refuses are ignored on both sides.
     package func compare(
-        _ range: KeyRange, mode: Mode, selects: @escaping ([UInt8]) -> Bool = { _ in true }, _ wanted: (Visit) throws(ClientError) -> Void
+        _ range: RawKeyRange, mode: Mode, selects: @escaping ([UInt8]) -> Bool = { _ in true }, _ wanted: (Visit) throws(ClientError) -> Void
     ) throws(ClientError) {
         let pages = KeyPages(cluster, range, at: revision)
         try wanted { pair throws(ClientError) in

@@ -8,21 +8,21 @@ import EtcdWire
 /// The client of a command that makes many calls. Decides which failures are waited out: those of an election or a restart, and only once the
 /// cluster has answered at all, because before that the mistake may be in the flags.
 package final class PatientClient {
-    package let client: EtcdClient
+    package let client: BlockingClient
     private let patience: Interval
     private let hasOwnTimeout: Bool
     private var hasAnswered = false
     /// The signal by which the user has asked the command to stop. No failure is waited out after it.
     package var signal: Int32?
 
-    package init(_ client: EtcdClient, commandTimeout: Double, hasOwnTimeout: Bool) {
+    package init(_ client: BlockingClient, commandTimeout: Double, hasOwnTimeout: Bool) {
         self.client = client
         self.hasOwnTimeout = hasOwnTimeout
         patience = .seconds(Int64(max(30, min(commandTimeout, 3600) * 3)))
     }
 
     /// `question` must be safe to repeat.
-    package func ask<Answer>(_ question: (EtcdClient) throws(ClientError) -> Answer) throws(ClientError) -> Answer {
+    package func ask<Answer>(_ question: (BlockingClient) throws(ClientError) -> Answer) throws(ClientError) -> Answer {
         let began = Clock.now
         while true {
             do throws(ClientError) {
@@ -37,7 +37,7 @@ package final class PatientClient {
     }
 
     /// Makes one attempt. Pages and batches are large, so the default timeout applies only to silence.
-    func askOnce<Answer>(_ question: (EtcdClient) throws(ClientError) -> Answer) throws(ClientError) -> Answer {
+    func askOnce<Answer>(_ question: (BlockingClient) throws(ClientError) -> Answer) throws(ClientError) -> Answer {
         try client.limitingSilence(if: !hasOwnTimeout) { () throws(ClientError) in try question(client) }
     }
 

@@ -53,7 +53,7 @@ package final class RecentChanges {
         }
     }
 
-    private func read(_ range: KeyRange, _ revisions: ClosedRange<Int64>) throws(ClientError) {
+    private func read(_ range: RawKeyRange, _ revisions: ClosedRange<Int64>) throws(ClientError) {
         var options = WatchOptions()
         options.revision = revisions.lowerBound
         let watch = cluster.client.watch(range, options)

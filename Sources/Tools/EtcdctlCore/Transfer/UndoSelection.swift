@@ -36,7 +36,7 @@ package final class UndoSelection {
     private let namespaces: [[UInt8]]
     private var neighbours: [Neighbours]
 
-    package var ranges: [KeyRange] { prefixes.map(KeyRange.prefix) }
+    package var ranges: [RawKeyRange] { prefixes.map(RawKeyRange.prefix) }
 
     /// The arguments that make this selection, for a shell.
     package var words: String {

@@ -10,7 +10,7 @@ import MVCC
 /// Answers the requests of `du` and `find`: by the member's own calls, or from paged ranges once a member has said that it lacks them. Both ways use
 /// the same `ChildTally` and `KeySearch`, and so give the same answers.
 package final class UsageSource {
-    private let client: EtcdClient
+    private let client: BlockingClient
     private let userName: () -> String?
     /// Nil for a command, which shows its progress and takes all children at once. Is asked before each range.
     private let isWanted: (() -> Bool)?
@@ -26,7 +26,7 @@ package final class UsageSource {
 
     private static let (pageBytes, pageKeysMax) = (8 << 20, 20_000)
 
-    package init(_ client: EtcdClient, title: String) {
+    package init(_ client: BlockingClient, title: String) {
         self.client = client
         userName = { client.userName }
         isWanted = nil
@@ -34,7 +34,7 @@ package final class UsageSource {
     }
 
     /// For the console, which knows that the members lack the calls.
-    package init(rangesOf client: EtcdClient, userName: String?, isWanted: @escaping () -> Bool) {
+    package init(rangesOf client: BlockingClient, userName: String?, isWanted: @escaping () -> Bool) {
         self.client = client
         self.userName = { userName }
         self.isWanted = isWanted
@@ -159,7 +159,7 @@ package final class UsageSource {
     private func readableKeys(under prefix: [UInt8]) throws(ClientError) -> KeyIntervals {
         if let readable { return readable }
         var probe = Etcdserverpb.RangeRequest()
-        let range = KeyRange.prefix(prefix)
+        let range = RawKeyRange.prefix(prefix)
         (probe.key, probe.rangeEnd, probe.countOnly, probe.serializable) = (range.key, range.end, true, true)
         var keys = KeyIntervals.all
         do throws(ClientError) {
@@ -175,7 +175,7 @@ package final class UsageSource {
     }
 }
 
-extension EtcdClient {
+extension BlockingClient {
     /// From `--user`, or from the client's certificate. A token does not tell it.
     package var userName: String? {
         guard configuration.user.isEmpty else { return configuration.user }

@@ -27,7 +27,7 @@ package final class WatchBacklog: @unchecked Sendable {
         func failed(_ error: ClientError) { backlog.submit { [self] in printer.failed(error) } }
     }
 
-    private let client: EtcdClient
+    private let client: BlockingClient
     private let output: Output
     private let worker: ClientWorker = .init(name: "watch-output", queueMax: .max)
     private let heldBytes: Atomic<Int> = Atomic(0)
@@ -38,7 +38,7 @@ package final class WatchBacklog: @unchecked Sendable {
     /// What a response or an event takes in memory, besides keys and values.
     private static let overheadBytes: Int = 400
 
-    package init(_ client: EtcdClient, _ output: Output) {
+    package init(_ client: BlockingClient, _ output: Output) {
         self.client = client
         self.output = output
         ends = Mailbox<ExitError>(waker: client.loop.waker)

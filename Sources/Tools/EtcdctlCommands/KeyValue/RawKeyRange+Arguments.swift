@@ -2,7 +2,7 @@ import CommandLine
 import EtcdClientCore
 import EtcdctlCore
 
-extension KeyRange {
+extension RawKeyRange {
     static func checkFlags(_ invocation: Invocation) throws(ExitError) {
         if invocation.bool("prefix"), invocation.bool("from-key") {
             throw .arguments("`--prefix` and `--from-key` cannot be set at the same time, choose one")

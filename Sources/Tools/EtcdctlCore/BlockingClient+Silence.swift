@@ -1,7 +1,7 @@
 import EtcdBase
 import EtcdClientCore
 
-extension EtcdClient {
+extension BlockingClient {
     /// How long a call waits for a silent member; nil: for ever.
     package var patience: Interval? { silenceMax ?? timeout.map { .milliseconds(Int64($0 * 1000)) } }
 

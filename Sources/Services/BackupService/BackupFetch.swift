@@ -51,7 +51,8 @@ final class BackupFetch {
 
     /// `scratch` is a directory for files that go with this process.
     func fill(_ copy: BackupCopy, from first: [RestorePoint], scratch: String) throws(BackupFailure) -> Made {
-        if choice.moment.isEmpty, recording.isEmpty {
+        let wantsNewest: Bool = first[0].moment.map { $0.seconds >= choice.now } ?? choice.moment.isEmpty
+        if wantsNewest, recording.isEmpty {
             try EmptyStartCheck(catalogue: try storage.catalogue(), choice: choice, reader: reader, scratch: scratch).run(for: first[0])
         }
         for attempt in 0..<Self.attemptsMax {

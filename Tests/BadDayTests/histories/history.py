@@ -5,6 +5,7 @@ import contextlib
 import json
 import pathlib
 import random
+import re
 import shutil
 import subprocess
 import time
@@ -213,10 +214,15 @@ class History(contextlib.ExitStack):
         self.outcomes.update(topic for topic in TOPICS if topic in warnings)
         return copy
 
+    def fetch_after_empty_start(self) -> Copy | None:
+        """Follows the advice of the last refusal, if that was about a history that began empty."""
+        advice = re.search(r"for the newest state, take (--\w+) ([\w.-]+)", self.refusal)
+        return advice and self.fetch(*advice.groups())
+
     def wait_recorded(self) -> None:
         """Unlike `until`, it lets the verdict on a wrong copy end the test."""
         end = time.monotonic() + PATIENCE
-        while not (copy := self.fetch()) or copy.state != self.record.last:
+        while not (copy := self.fetch() or self.fetch_after_empty_start()) or copy.state != self.record.last:
             assert time.monotonic() < end, f"the newest backup is not {self.record.last}: {copy or self.refusal}"
             time.sleep(0.5)
 

@@ -1,6 +1,7 @@
 """etcd-backup on a bad day: a cluster that has lost data, damaged files, and arguments as people type them."""
 
 import json
+import re
 import shutil
 import subprocess
 import time
@@ -42,10 +43,11 @@ def flip(path) -> None:
     path.write_bytes(content)
 
 
-@pytest.mark.parametrize("loss", ["empty", "overtaken", "deleted", "replaced", "bumped", "restored"])
+@pytest.mark.parametrize("loss", ["empty", "overtaken", "deleted", "replaced", "bumped", "restored", "reverted"])
 def test_the_last_backup_before_a_loss_stays(loss, member, client, folder, copy, tmp_path):
     put(client, b"first")
     snapshot = save(member, tmp_path / "snapshot.db")
+    shutil.copytree(member.data, tmp_path / "image")
     for number in range(4):
         put(client, b"key%d" % number)
     assert "new history" not in once(member, folder, *TIGHT) + once(member, folder, *TIGHT)
@@ -57,7 +59,8 @@ def test_the_last_backup_before_a_loss_stays(loss, member, client, folder, copy,
         for number in range(9):
             put(client, b"other%d" % number)
     else:
-        source = {"bumped": (snapshot, "--bump-revision", 1000, "--mark-compacted"), "restored": (snapshot, "--bump-revision", 0)}
+        source = {"bumped": (snapshot, "--bump-revision", 1000, "--mark-compacted"), "restored": (snapshot, "--bump-revision", 0),
+                  "reverted": (tmp_path / "image",)}
         other = come_back(member, *source.get(loss, ()))
         for number in range(0 if loss == "empty" else 9):
             put(other, b"other%d" % number)
@@ -65,9 +68,11 @@ def test_the_last_backup_before_a_loss_stays(loss, member, client, folder, copy,
     assert "new history" not in once(member, folder, *TIGHT)
     assert [one.get("beginsHistory") for one in listed("--to", folder)] == [None, True, None]
     began_empty = loss in ("empty", "overtaken")
-    assert f"--at {good['name']}" in run("fetch", "--to", folder, copy, code=int(began_empty)).stderr
-    assert copy.exists() != began_empty
-    assert fetched(folder, copy, "now") == hash_of(Client(member.address))
+    for flags in ([], ["--at", "now"]):
+        errors = run("fetch", "--to", folder, *flags, copy, code=int(began_empty)).stderr
+        assert f"--at {good['name']}" in errors and copy.exists() != began_empty
+    if began_empty:
+        assert fetched(folder, copy, re.search(r"for the newest state, take --at ([\w.-]+)", errors)[1]) == hash_of(other)
     assert fetched(folder, copy, good["name"]) == wanted
     with Backup(member.address, folder) as service:
         service.start()

@@ -17,6 +17,8 @@ package struct SnapshotOutline: Sendable {
 
     /// It comes from a cluster that was restored or forced, as far as etcd-swift members have noted that.
     package var hasDescent: Bool = false
+    /// The number of the data directory that it was taken from (`BoltOrigin`); nil if it does not say.
+    package var origin: UInt64?
 
     /// For the header of an encrypted backup. It tells nothing of values.
     package var label: [String] {
@@ -58,6 +60,9 @@ package struct SnapshotOutline: Sendable {
             var note: ByteBuffer = ByteBuffer()
             try FileDescriptor(snapshot).read(BoltDescent.byteCount, at: BoltDescent.offset, into: &note)
             hasDescent = BoltDescent.descent(in: note.span) != nil
+            note.removeAll()
+            try FileDescriptor(snapshot).read(BoltOrigin.byteCount, at: BoltOrigin.offset, into: &note)
+            origin = BoltOrigin.number(in: note.span)
         } catch { throw ToolError("\(error)") }
     }
 }

@@ -163,7 +163,7 @@ def test_keys_are_listed_as_confd_lists_them(confd):
         "{{ls `/up/b`}} {{ls `/up/b/`}} {{ls `/up/a`}}": "[b c] [c] [a]",
         "{{ls `/u`}} {{ls `up`}} {{ls ``}} {{ls `/up//`}}": "[] [] [] [up]",
         "{{lsdir `/app`}} {{lsdir `/up/`}} {{lsdir `/up/b`}} {{lsdir `/up//`}}": "[db] [b] [] []",
-        "{{ls `/`}} {{lsdir `/`}}": "[secret top] []",
+        "{{ls `/`}} {{lsdir `/`}}": "[app app-2 secret top up] [app app-2 up]",
         "{{exists `/app/db`}} {{exists `/app/empty`}} [{{getv `/app/empty` `default`}}]": "false true []",
         "{{(gets `/up/?`).Len}} {{getvs `/up/?`}}": "4 [star v:5 y:2 z:1]",
     })  # fmt: skip
@@ -216,6 +216,21 @@ def test_names_are_looked_up_and_sorted(confd):
         services = [("_http._tcp.web.test", "b.test", 80), ("_http._tcp.web.test", "a.test", 81)]
         names.serve(hosts=[("web.test", address) for address in ("127.0.0.2", "127.0.0.10", "::1")], services=services)
         confd.check(table, prefix=names.prefix)
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root gives a program a DNS server of its own")
+@pytest.mark.parametrize("fault", ["down", "refuses", "refuses the search domain"])
+def test_a_lookup_without_an_answer_fails_and_does_not_show_a_value(confd, fault):
+    # The server knows the domain "test", and refuses all others.
+    name = "web.example" if fault == "refuses" else "web.test"
+    calls = ["lookupIP", "lookupIPV4", "lookupIPV6", "lookupSRV `http` `tcp`"]
+    table = {f"{{{{{call} `{name}`}}}}": f'the lookup of "{name}" failed: DNS server' for call in calls}
+    with contextlib.closing(Names()) as names:
+        if fault != "down":
+            names.serve()
+        if fault == "refuses the search domain":
+            names.settings.write_text(names.settings.read_text() + "search example\n")
+        confd.check_failures(table | {"{{lookupIP (printf `%x.example` (getv `/secret`))}}": 'of "<hidden>" failed'}, prefix=names.prefix)
 
 
 def test_encrypted_values_are_read_with_the_keyring(member, client, tmp_path):

@@ -33,7 +33,7 @@ enum ElectCommand {
         }
     }
 
-    private static func campaign(_ name: String, _ proposal: String, _ client: EtcdClient, _ output: Output) throws(ExitError) {
+    private static func campaign(_ name: String, _ proposal: String, _ client: BlockingClient, _ output: Output) throws(ExitError) {
         // limits.tsv, "session TTL of the client concurrency library".
         let session = try LeasedSession(client, seconds: 60)
         let request = V3electionpb.CampaignRequest.with {
@@ -41,13 +41,13 @@ enum ElectCommand {
             $0.lease = session.lease
             $0.value = Array(proposal.utf8)
         }
-        let won: V3electionpb.CampaignResponse = try session.contend(.campaign, request)
+        let won: V3electionpb.CampaignResponse = try session.contend(for: request.name, .campaign, request)
         session.hold(won.leader?.key ?? [])
         try session.show(won.leader?.key ?? [], output)
         try session.holdUntilInterrupted(prefix: "elect: ")
     }
 
-    private static func observe(_ name: String, _ client: EtcdClient, _ output: Output) throws(ExitError) {
+    private static func observe(_ name: String, _ client: BlockingClient, _ output: Output) throws(ExitError) {
         var isInterrupted = false
         Signals.block()
         let signals = try? Signals(client.loop) { _ in isInterrupted = true }

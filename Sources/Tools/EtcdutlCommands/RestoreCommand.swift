@@ -43,7 +43,7 @@ enum RestoreCommand {
                 CommandFlag("mark-compacted", nil, .bool, "false", "force all watches to restart; must be used together with --bump-revision"),
                 CommandFlag("from-wal-dir", nil, .string, "", "log of the member whose data is restored, if it is not in its data directory"),
                 CommandFlag("keep-bbolt", nil, .bool, "false", "also write member/snap/db; enabled by ETCD_KEEP_BBOLT=true, and in the compat image"),
-                UnpackedFile.identityFlag, StoredFiles.impliedUncommittedFlag,
+                UnpackedFile.identityFlag, StoredFiles.restoredUncommittedFlag,
             ]
         ) { input in
             ToolError.reporting { () throws(ToolError) in
@@ -76,7 +76,7 @@ enum RestoreCommand {
             walDirectory: flags.text("wal-dir").isEmpty ? nil : flags.text("wal-dir"), founders: try founders(flags),
             token: flags.text("initial-cluster-token"), skipsHashCheck: flags.bool("skip-hash-check"), revisionBump: bump,
             marksCompacted: bump > 0, logger: Logger.tool, identityPath: flags.text("identity"))
-        work.sourceLog = flags.text("from-wal-dir")
+        (work.sourceLog, work.takesUncommitted) = (flags.text("from-wal-dir"), flags.bool("with-uncommitted"))
         work.bboltPurpose = try RestoredCheckpoint.purpose(flag: flags.isSet("keep-bbolt") ? flags.bool("keep-bbolt") : nil)
         let findings = try work.run { done, of in
             total = of

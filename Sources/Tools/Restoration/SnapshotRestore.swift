@@ -42,7 +42,9 @@ package struct SnapshotRestore {
     var chosenClusterID: ClusterID?
     /// The private key for an encrypted snapshot.
     var identityPath: String?
-    /// For a member's database: its log, if that is not beside it. All of it is applied, because its last entries may have been acknowledged.
+    /// Whether a member's whole log is applied. Its last entries may have been acknowledged.
+    package var takesUncommitted: Bool = true
+    /// For a member's database: its log, if that is not beside it.
     package var sourceLog = ""
     /// Also write `member/snap/db` (`RestoredCheckpoint`).
     package var bboltPurpose: BboltPurpose?
@@ -90,7 +92,7 @@ package struct SnapshotRestore {
         // The disk that gets the data is more likely to have room for a copy than /tmp is.
         var scratch = PathText.absolute(dataDirectory)
         while scratch != "/", (try? Files.kind(scratch)) != .directory { scratch = Files.directory(of: scratch) }
-        let files = try StoredFiles(snapshot: snapshot, log: sourceLog, logFlag: "from-wal-dir", takesUncommitted: true)
+        let files = try StoredFiles(snapshot: snapshot, log: sourceLog, logFlag: "from-wal-dir", takesUncommitted: takesUncommitted)
         let source = try OpenedDatabase(files, identityPath: identityPath, scratch: scratch)
         try run(from: source, progress)
         return source.findings

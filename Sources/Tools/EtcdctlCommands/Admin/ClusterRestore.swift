@@ -33,7 +33,7 @@ enum ClusterRestore {
                         + "replaced data by 1000000000"),
                 .bool("keep-members", "keep the current voters and learners, as the logs in --data-dirs list them"),
                 skipHashCheck,
-                UnpackedFile.identityFlag, StoredFiles.impliedUncommittedFlag,
+                UnpackedFile.identityFlag, StoredFiles.restoredUncommittedFlag,
             ]
         ) { invocation throws(ExitError) in
             try AdminContext.restoring(invocation, needsEndpoints: false) { admin throws(ExitError) in try restore(admin, invocation) }

@@ -45,7 +45,8 @@ struct RestoreSource {
             try replacement.prepare(
                 snapshot: path, voters: members.voters, learners: members.learners, token: token,
                 revisionBump: revisionBump ?? SnapshotRestore.defaultRevisionBump, replacedRevision: revision,
-                skipsHashCheck: command.bool("skip-hash-check"), identityPath: command.text("identity"))
+                skipsHashCheck: command.bool("skip-hash-check"), identityPath: command.text("identity"),
+                takesUncommitted: command.bool("with-uncommitted"))
         }
     }
 }

@@ -8,8 +8,8 @@ package struct StoredFiles {
     package static let uncommittedFlag = CommandFlag(
         "with-uncommitted", nil, .bool, "false", "also apply the last entries of a member's log, which it did not know to be committed")
     /// The same flag for a restore.
-    package static let impliedUncommittedFlag: CommandFlag = CommandFlag(
-        "with-uncommitted", nil, .bool, "false", "has no effect, because a restore always applies the whole log of a member")
+    package static let restoredUncommittedFlag: CommandFlag = CommandFlag(
+        "with-uncommitted", nil, .bool, "true", "apply a member's whole log; false omits its last writes, for an entry that crashes the member")
 
     package let path: String
     /// Nil if the directory has none.

@@ -11,7 +11,7 @@ extension DataReplacement {
     /// from the leader. A `revisionBump` also marks all earlier revisions as compacted. Without a token, the members get a `RestoredIdentity`.
     package func prepare(
         snapshot: String, voters: [EtcdConfiguration.Member], learners: [EtcdConfiguration.Member], token given: String?, revisionBump: UInt64,
-        replacedRevision: Int64, skipsHashCheck: Bool, identityPath: String?
+        replacedRevision: Int64, skipsHashCheck: Bool, identityPath: String?, takesUncommitted: Bool
     ) throws(ToolError) {
         // A restore begins another history. By the id, backups and members of the earlier one are kept apart from it.
         let clusterID = ClusterID(Entropy.number())
@@ -23,7 +23,7 @@ extension DataReplacement {
         }
         guard Set(founders.map(\.id)).count == founders.count else { throw ToolError("two members have the same peer URLs: give each its own") }
         let source = try OpenedDatabase(
-            StoredFiles(snapshot: snapshot, logFlag: nil, takesUncommitted: true), identityPath: identityPath,
+            StoredFiles(snapshot: snapshot, logFlag: nil, takesUncommitted: takesUncommitted), identityPath: identityPath,
             scratch: names.first.map { Files.directory(of: staging($0)) })
         let summary: DataSummary? = directories.announce(source)
         if summary?.hasNeverServed == true, directories.contains(directory: snapshot) {

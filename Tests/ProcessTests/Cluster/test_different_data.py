@@ -42,12 +42,12 @@ def days(tmp_path_factory):
     return folder
 
 
-def restore(member, snapshot, program=paths.OUR_UTL):
+def restore(member, snapshot, program=paths.OUR_UTL, *flags):
     member.initial_cluster = ",".join(f"{one.name}={one.peer_url}" for one in member.cluster.members)
     if snapshot:
         utl.run(
             program, "snapshot", "restore", snapshot, "--data-dir", member.data, "--name", member.name, "--initial-cluster", member.initial_cluster,
-            "--initial-advertise-peer-urls", member.peer_url, "--initial-cluster-token", member.cluster.token)
+            "--initial-advertise-peer-urls", member.peer_url, "--initial-cluster-token", member.cluster.token, *flags)
 
 
 def refusal(server):

@@ -155,9 +155,9 @@ def test_entries_that_were_not_known_to_be_committed_are_named_and_taken_on_requ
     log = report("log", member.data, "--limit", 1)
     requests = [internal.InternalRaftRequest(put={"key": key, "value": b"1"}).SerializeToString() for key in (b"/replaced", b"/doubtful")]
     append_entries(member.data, [(log["term"], log["last_index"] + 1, requests[0]), (log["term"] + 1, log["last_index"] + 1, requests[1])])
-    for flags, expected in (([], set()), (["--with-uncommitted"], {"/doubtful"})):
+    for restore_flags, flags, expected in ((["--with-uncommitted=false"], [], set()), ([], ["--with-uncommitted"], {"/doubtful"})):
         target = tmp_path / f"restored-{len(flags)}"
-        (warning,) = warnings(utl("snapshot", "restore", member.data, "--data-dir", target, *flags))
+        (warning,) = warnings(utl("snapshot", "restore", member.data, "--data-dir", target, *restore_flags))
         assert "did not know to be committed" in warning and ("is included" if flags else "--with-uncommitted") in warning
         done = utl("inspect", "keys", member.data, *flags)
         assert warnings(done) == [warning] and done.stdout == utl("inspect", "keys", target).stdout

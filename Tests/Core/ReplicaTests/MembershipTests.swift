@@ -98,6 +98,16 @@ extension TestCluster {
         #expect(cluster.refusal(leader, .memberAdd, again) == "etcdserver: Peer URLs already exists")
     }
 
+    @Test func `a member can be added again in the second in which it was added and removed`() throws {
+        let cluster = try TestCluster(1)
+        let leader = cluster.elect()
+        cluster.connect()
+        let first = try #require(try cluster.add("http://new:2380", isLearner: true, through: leader)?.member)
+        #expect(cluster.refusal(leader, .memberRemove, Etcdserverpb.MemberRemoveRequest.with { $0.id = first.id }) == nil)
+        let second = try #require(try cluster.add("http://new:2380", isLearner: true, through: leader)?.member)
+        #expect(second.id != first.id)
+    }
+
     @Test func `changes that would endanger the quorum are refused with etcd's texts`() throws {
         let cluster = try TestCluster()
         let leader = cluster.elect()

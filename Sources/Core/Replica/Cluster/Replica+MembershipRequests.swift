@@ -14,8 +14,10 @@ extension Replica {
         let change = try explained { () throws(MembershipError) in
             let urls = try MembershipChange.checkedURLs(message.peerURLs)
             try monitors.mayAdd(isLearner: message.isLearner, state.membership, configuration, now: now)
-            // The same addresses within the same second give the same member.
-            let id = Identity.member(peerURLs: urls, addedAtUnixSeconds: monitors.unixSeconds(now))
+            // The same addresses within the same second give the same member, unless it has been removed in between.
+            var seconds: Int64 = monitors.unixSeconds(now)
+            while state.membership.removed.contains(Identity.member(peerURLs: urls, addedAtUnixSeconds: seconds)) { seconds += 1 }
+            let id = Identity.member(peerURLs: urls, addedAtUnixSeconds: seconds)
             let member: ClusterMember = ClusterMember(id: id, name: "", peerURLs: urls, isLearner: message.isLearner)
             guard member.isLearner else { return MembershipChange.add(member) }
             return .addLearner(member, maxLearners: configuration.maxLearners, isBesideStandby: state.membership.hasSites)

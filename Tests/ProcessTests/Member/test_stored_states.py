@@ -73,7 +73,7 @@ def check_accepts_writes(members: list[Member]) -> None:
 
 def check_restores(folder, source, expected: dict, *flags: str) -> None:
     """A restored cluster has new members."""
-    member = folder.restore(source, Member(folder, "restored"), *flags).start()
+    member = folder.restore(source, Member(folder, "restored"), "--bump-revision=0", *flags).start()
     check({kind: found for kind, found in expected.items() if kind != "members"}, member)
     stop(member)
     shutil.rmtree(member.data)
@@ -148,6 +148,13 @@ def test_the_database_from_before_a_wipe_can_be_restored(folder, facts):
     member = Member(folder, "m1")
     check_continues(facts["m1"], member)
     check_restores(folder, shutil.copy(member.data / "member/snap/lmdb.before-wipe", folder.path), facts["before"], "--skip-hash-check")
+
+
+@opens("added-again")
+def test_the_data_from_before_a_member_was_added_again_can_be_restored(folder, facts):
+    check_continues(facts["after"], *named(folder, "m1", "m2", "m3"))
+    (kept,) = (folder.path / "m3").glob("removed-*")
+    check_restores(folder, kept, facts["before"])
 
 
 @opens("old-image")

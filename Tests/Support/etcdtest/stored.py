@@ -70,7 +70,7 @@ def _events(root: Administrator, first: int, last: int) -> list:
     stream = root.client.stream_stream("/etcdserverpb.Watch/Watch", watch.WatchRequest, watch.WatchResponse)
     call, events = stream(iter(requests.get, None), metadata=root.metadata, timeout=PATIENCE), []
     try:
-        while not events or events[-1].kv.mod_revision < last:
+        while (events[-1].kv.mod_revision if events else first - 1) < last:
             response = next(call)
             assert not response.canceled, response
             events += response.events

@@ -13,6 +13,7 @@ import subprocess
 import tempfile
 from collections.abc import Callable, Iterator
 
+from .cluster import patiently
 from .metrics import scrape, values
 from .pair import http
 from .sites import SHUT_OUT
@@ -83,18 +84,40 @@ def damage(folder: StoredFolder) -> States:
     yield "damaged", facts
 
 
+def _remove(member: Member, asked: Member) -> None:
+    listed = next(one for one in asked.client.call("MemberList").members if one.name == member.name)
+    patiently(lambda: asked.client.call("MemberRemove", ID=listed.ID))
+
+
 def wipe(folder: StoredFolder) -> States:
-    """A member puts aside the database that a wipe by etcd's file names has missed."""
-    member = fill(Member(folder, "m1", "--keep-bbolt").start())
+    """A member that was added again puts aside the database that a wipe by etcd's file names has missed."""
+    first = fill(Member(folder, "m0").start())
+    member = first.add(Member(folder, "m1", "--keep-bbolt"))
     facts = {"before": member.content(RESTORED)}
-    stop(member)
+    _remove(member, first)
+    member.wait_exit()
     shutil.rmtree(member.data / "member/wal")
     for path in [member.data / "member/snap/db", *member.data.glob("member/snap/*.snap")]:
         path.unlink()
-    member.start().put(b"after the wipe")
-    facts["m1"] = fill(member).content()
+    first.add(member).put(b"after the wipe")
+    _remove(first, member)
+    first.wait_exit()
+    facts["m1"] = member.content()
     stop(member)
     yield "wiped", facts
+
+
+def readdition(folder: StoredFolder) -> States:
+    """A stopped member is removed and added again, and keeps its earlier data."""
+    first = fill(Member(folder, "m1").start())
+    other, member = (first.add(Member(folder, name)) for name in ("m2", "m3"))
+    facts = {"before": member.content(RESTORED)}
+    stop(member)
+    _remove(member, first)
+    first.add(member).put(b"after the addition")
+    facts["after"] = member.content()
+    stop(first, other, member)
+    yield "added-again", facts
 
 
 def images(folder: StoredFolder) -> States:
@@ -311,7 +334,8 @@ def certificates(member: Process) -> dict[str, str]:
 
 
 SCENARIOS: dict[str, Callable[[StoredFolder], States]] = {
-    scenario.__name__: scenario for scenario in (checkpoints, damage, wipe, images, histories, sites, restores, machines, backups, services)}
+    scenario.__name__: scenario
+    for scenario in (checkpoints, damage, wipe, readdition, images, histories, sites, restores, machines, backups, services)}
 
 
 def store(name: str, programs: pathlib.Path, output: pathlib.Path) -> None:

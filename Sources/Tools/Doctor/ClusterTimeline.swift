@@ -67,7 +67,7 @@ package struct ClusterTimeline {
         switch result {
         case .failure(let failure): return .failure(Absence(failure.reason))
         case .success(let page):
-            if page.status == 404 { return .failure(Absence("it keeps no timeline: it is upstream etcd, an earlier release or a proxy")) }
+            if page.status == 404 { return .failure(Absence("it keeps no timeline: it is upstream etcd or a proxy")) }
             guard page.status == 200, let timeline = try? MemberTimeline(json: page.body.span), timeline.member != 0 else {
                 return .failure(Absence("\(path) returned no timeline (HTTP status \(page.status))"))
             }

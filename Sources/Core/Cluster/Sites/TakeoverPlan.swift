@@ -82,7 +82,7 @@ package struct TakeoverPlan: Sendable {
             + "The voters will be \(voters.labels), and \(membership[MemberID(newest.id)]?.label ?? "") leads first.\n"
             + (others.isEmpty ? "" : "Shut out at their first contact: \(others.labels). Until then they may still serve their own clients.\n")
             + (unplaced.isEmpty
-                ? "" : "No site is known for \(unplaced.labels). The official etcd and earlier releases cannot be shut out: stop them.\n")
+                ? "" : "No site is known for \(unplaced.labels). Upstream members cannot be shut out: stop them.\n")
     }
 
     private static func loss(_ site: String, _ answers: [Sitepb.MemberState], _ others: [ClusterMember], _ states: [MemberID: Sitepb.MemberState])

@@ -87,7 +87,7 @@ struct ClusterKeep {
 
     private static func reason(_ error: ClientError) -> String {
         if error.code == GRPCCode.unimplemented {
-            return "this is upstream etcd or an earlier release; upgrade it, or give another member of its side"
+            return "this is upstream etcd; migrate it, or give another member of its side"
         }
         if error.message.hasSuffix("user name is empty") { return "authentication is enabled; give a user with the role root in --user" }
         return SiteClient.text(error)

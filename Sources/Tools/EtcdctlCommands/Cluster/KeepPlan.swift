@@ -72,7 +72,7 @@ struct KeepPlan {
         let advice: String = lacksQuorum ? " Without them there is no quorum. If they are down, start them, and run this command again." : ""
         return [
             "Voters that were not found on this side: \(absent.map(Self.name).ordered().joined(separator: ", ")).\(advice)",
-            "Upstream members and earlier releases are never found, and the other side can still stop them.",
+            "Upstream members are never found, and the other side can still stop them.",
         ]
     }
 

@@ -183,7 +183,7 @@ final class SiteClient {
 
     private func reason(_ error: ClientError?, at endpoint: Endpoint) -> String {
         guard let error, !error.isTimeout else { return client.channel(to: endpoint).connectionError ?? "no answer within \(Self.pollTimeout.text)" }
-        if error.code == GRPCCode.unimplemented { return "it is upstream etcd or an earlier release, which has no sites" }
+        if error.code == GRPCCode.unimplemented { return "it is upstream etcd, which has no sites" }
         return error.description + (error.message.hasSuffix("user name is empty") ? "; give --user root" : "")
     }
 }

@@ -79,8 +79,8 @@ enum TopCommand {
             } catch  where error.code == GRPCCode.unimplemented {
                 failures.append(
                     .feature(
-                        "the member at \(endpoint) does not count its requests, because it runs upstream etcd or an "
-                            + "earlier release; its /metrics has totals, and du and find work with it"))
+                        "the member at \(endpoint) does not count its requests, because it runs upstream etcd; "
+                            + "its /metrics has totals, and du and find work with it"))
             } catch {
                 failures.append(ExitError(error.exit.status, "failed to get the traffic of endpoint \(endpoint) (\(error))"))
             }

@@ -84,7 +84,7 @@ function estimateNote() {
 function nothing({ hasHistory, isEstimate }, measure) {
   if (measure !== "history") return emptyState("load", "No keys here", "Keys appear here by their size.");
   if (hasHistory && !isEstimate) return emptyState("clock", "No history here", "These keys have no old versions.");
-  return emptyState("clock", "The history is not known", "Upstream members, earlier releases and snapshot files do not report this size.");
+  return emptyState("clock", "The history is not known", "Upstream members and snapshot files do not report this size.");
 }
 
 /** A folder leads further into the treemap, and a key to its value. @param {View} view */

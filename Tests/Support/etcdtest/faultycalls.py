@@ -186,19 +186,6 @@ class Injector:
         if path == self._torn:
             self._torn = None
             return -self.fault.error
-
-
-class WindowsRenames(Injector):
-    """As on Windows and SMB shares, a program cannot rename a directory while it has a file open in it."""
-
-    def __init__(self, folder: pathlib.Path):
-        super().__init__(build_launcher(folder), folder, Fault("busy", frozenset({"rename", "renameat", "renameat2"})), 0)
-
-    def _decide(self, thread: int, call: str, arguments: list[int]) -> int | None:
-        # `_path` looks at the place of the target.
-        source = _path(thread, call, arguments[:1] * 2 if call == "rename" else arguments[:2] * 2)
-        files = map(os.path.realpath, pathlib.Path(f"/proc/{thread}/fd").iterdir())
-        return -errno.EACCES if any(file.startswith(os.path.realpath(source) + "/") for file in files) else None
         if self.failed or not f"{path}/".startswith(f"{self.folder}/"):
             return None
         self.counted.append(call)

@@ -13,8 +13,8 @@ import Testing
         return EndpointPoll.Answer(endpoint: Endpoint("m\(id):2379"), status: status, isCurrent: isCurrent)
     }
 
-    private func choice(_ answers: EndpointPoll.Answer...) -> String {
-        do throws(ExitError) { return try SnapshotChoice.best(of: answers).text } catch { return error.message }
+    private func choice(_ answers: EndpointPoll.Answer..., mayBeOld: Bool = false) -> String {
+        do throws(ExitError) { return try SnapshotChoice.best(of: answers, mayBeOld: mayBeOld).text } catch { return error.message }
     }
 
     @Test func `the most advanced healthy endpoint gives the snapshot`() {
@@ -27,7 +27,9 @@ import Testing
     }
 
     @Test func `a choice that is not safe is left to the operator`() {
-        #expect(choice(answer(1, applied: 5, isCurrent: false), answer(2, applied: 6, isCurrent: false)).hasSuffix("--endpoints=m2:2379"))
+        let (behind, ahead) = (answer(1, applied: 5, isCurrent: false), answer(2, applied: 6, isCurrent: false))
+        #expect(choice(behind, ahead).contains("m2:2379, anyway, add --consistency=s"))
+        #expect(choice(behind, ahead, mayBeOld: true) == "m2:2379")
         #expect(choice(answer(1, applied: 5), answer(2, applied: 6, cluster: 8)).contains("different clusters"))
     }
 }

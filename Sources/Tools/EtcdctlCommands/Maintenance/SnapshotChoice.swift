@@ -39,7 +39,8 @@ enum SnapshotChoice {
             if error.code == GRPCCode.invalidArgument || error.code == GRPCCode.unauthenticated { throw refusal(error.description) }
             throw refusal(
                 "\(error): \(client.channel.configuration.endpoints[0]) has not confirmed that it has every acknowledged write. Check --endpoints "
-                    + "and that the member runs, or ask another member. If the cluster has lost its quorum, \(overrideAdvice) to save what this member has"
+                    + "and that the member runs, or ask another member. If the cluster has lost its quorum, "
+                    + "\(overrideAdvice) to save what this member has"
             )
         }
     }

@@ -15,7 +15,7 @@ import grpc
 import pytest
 
 from etcdtest import ctl, paths
-from etcdtest.rpc import Client, maintenance
+from etcdtest.rpc import Client, kv, maintenance
 from etcdtest.server import Server, free_port
 from etcdtest.waiting import PATIENCE, until
 
@@ -302,14 +302,14 @@ class Busy:
 
     def __init__(self):
         self.asked, self.allowed = threading.Event(), threading.Event()
-        self.data = self.DATA
+        self.data, self.revision = self.DATA, 0
         self.server = grpc.server(concurrent.futures.ThreadPoolExecutor(4))
         self.server.add_generic_rpc_handlers([grpc.method_handlers_generic_handler("etcdserverpb.Maintenance", {
             "Defragment": grpc.unary_unary_rpc_method_handler(self.work), "Snapshot": grpc.unary_stream_rpc_method_handler(self.snapshot),
             "Status": grpc.unary_unary_rpc_method_handler(
                 lambda *_: maintenance.StatusResponse(dbSize=9000, dbSizeInUse=2000).SerializeToString())})])
         self.server.add_generic_rpc_handlers([grpc.method_handlers_generic_handler("etcdserverpb.KV", {
-            "Range": grpc.unary_unary_rpc_method_handler(lambda *_: b"")})])
+            "Range": grpc.unary_unary_rpc_method_handler(lambda *_: kv.RangeResponse(header={"revision": self.revision}).SerializeToString())})])
         self.address = f"127.0.0.1:{self.server.add_insecure_port('127.0.0.1:0')}"
         self.server.start()
 
@@ -355,6 +355,17 @@ def test_two_snapshots_are_not_written_to_one_file(busy, tmp_path):
         busy.allowed.set()
         assert ended(first)[0] == 0
     assert (tmp_path / "s.db").read_bytes() == Busy.DATA
+
+
+def test_a_snapshot_that_is_older_than_the_read_before_it_is_not_kept(shared, busy, tmp_path):
+    """As with a proxy that passes the two calls to different members."""
+    revision = shared.client.call("Put", key=b"saved").header.revision
+    busy.data, busy.revision = run(shared.address, "snapshot", "save", "-")[1], revision + 1
+    busy.allowed.set()
+    status, _, errors = run(busy.address, "snapshot", "save", "s.db", cwd=tmp_path)
+    assert status == 5 and f"lacks revision {revision + 1}" in errors and list(tmp_path.iterdir()) == []
+    busy.revision = revision
+    assert run(busy.address, "snapshot", "save", "s.db", cwd=tmp_path)[0] == 0
 
 
 def test_a_damaged_snapshot_in_a_pipe_lacks_its_checksum(busy):

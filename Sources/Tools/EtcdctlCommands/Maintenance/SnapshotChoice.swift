@@ -30,12 +30,13 @@ enum SnapshotChoice {
     }
 
     /// Sends a linearizable read on the connection that the snapshot will use. A member answers it once it has every acknowledged write.
-    static func requireCurrent(_ client: BlockingClient) throws(ExitError) {
+    /// Returns the member's revision then, or 0 if the user may not read it.
+    static func requireCurrent(_ client: BlockingClient) throws(ExitError) -> Int64 {
         var options: GetOptions = GetOptions()
         options.countOnly = true
-        do throws(ClientError) { _ = try client.get(.key(Array("health".utf8)), options) } catch {
+        do throws(ClientError) { return try client.get(.key(Array("health".utf8)), options).header.revision } catch {
             // Permissions are checked behind the read barrier.
-            if error.code == GRPCCode.permissionDenied { return }
+            if error.code == GRPCCode.permissionDenied { return 0 }
             if error.code == GRPCCode.invalidArgument || error.code == GRPCCode.unauthenticated { throw refusal(error.description) }
             throw refusal(
                 "\(error): \(client.channel.configuration.endpoints[0]) has not confirmed that it has every acknowledged write. Check --endpoints "

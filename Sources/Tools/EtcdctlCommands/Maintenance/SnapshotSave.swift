@@ -43,16 +43,23 @@ enum SnapshotSave {
         context.printsData = place.isStandardOutput
         let client = try context.client()
         let mayBeOld: Bool = try context.isUsageSerializable()
+        var revisionMin: Int64 = 0
         if context.endpoints.count > 1 {
             let answers = client.limitingSilence(if: !context.hasOwnTimeout) {
                 EndpointPoll.ask(context.endpoints, client, isEnough: SnapshotChoice.isHealthy)
             }
             client.channel.setEndpoints([try SnapshotChoice.best(of: answers, mayBeOld: mayBeOld)])
         } else if !mayBeOld {
-            try client.limitingSilence(if: !context.hasOwnTimeout) { () throws(ExitError) in try SnapshotChoice.requireCurrent(client) }
+            revisionMin = try client.limitingSilence(if: !context.hasOwnTimeout) { () throws(ExitError) in try SnapshotChoice.requireCurrent(client) }
         }
         do throws(SnapshotSink.Failure) {
-            try client.limitingSilence(if: !context.hasOwnTimeout) { () throws(SnapshotSink.Failure) in try save(to: place, client, context) }
+            try client.limitingSilence(if: !context.hasOwnTimeout) { () throws(SnapshotSink.Failure) in
+                // A proxy may pass the read to one member, and the download to another that is a moment behind.
+                for _ in 0..<attemptsMax { if try save(to: place, revisionMin: revisionMin, client, context) { return } }
+                throw SnapshotSink.Failure(
+                    "the snapshot of \(context.endpoints[0]) lacks revision \(revisionMin), which was acknowledged before. It came from a lagging "
+                        + "member, perhaps through a proxy; give the members themselves as --endpoints")
+            }
         } catch {
             throw ExitError(ExitError.Status.interrupted, error.text)
         }
@@ -64,7 +71,12 @@ enum SnapshotSave {
     /// A member that answers pings may need long for its first byte, but one whose disk hangs never sends it.
     private static let silenceMax = Interval.seconds(600)
 
-    private static func save(to place: OutputPlace, _ client: BlockingClient, _ context: CommandContext) throws(SnapshotSink.Failure) {
+    private static let attemptsMax: Int = 3
+
+    /// False if the file was discarded, because it ends before `revisionMin`.
+    private static func save(to place: OutputPlace, revisionMin: Int64, _ client: BlockingClient, _ context: CommandContext) throws(SnapshotSink
+        .Failure) -> Bool
+    {
         switch place {
         // Signals are handled, so that an interrupted command removes the incomplete file. Threads of its writer must not get them.
         case .file: Signals.block()
@@ -93,7 +105,7 @@ enum SnapshotSave {
                 "endpoint": .string(client.channel.configuration.endpoints[0].text), "size": .string(GoText.size(UInt64(sink.size))),
                 "took": .string(ago(Clock.now - begun)),
             ])
-        try sink.finish()
+        return try sink.finish(revisionMin: revisionMin)
     }
 
     private static func download(into sink: SnapshotSink, _ client: BlockingClient, _ context: CommandContext) throws(SnapshotSink.Failure) {

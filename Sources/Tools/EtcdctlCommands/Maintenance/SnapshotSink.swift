@@ -73,8 +73,8 @@ final class SnapshotSink {
         }
     }
 
-    /// To be called once, after the last bytes. Durable on return.
-    func finish() throws(Failure) {
+    /// To be called once, after the last bytes. Durable on return. False if a file gets no name, because it ends before `revisionMin`.
+    func finish(revisionMin: Int64) throws(Failure) -> Bool {
         // A database consists of whole sectors, so the checksum after it shows that nothing is missing.
         guard size % 512 == SHA256.byteCount else {
             throw Failure("sha256 checksum not found [bytes: \(size)]; the download is not complete, try again")
@@ -91,7 +91,17 @@ final class SnapshotSink {
                 try writer.sync()
             }
         } catch { throw Failure(writing: error) }
-        guard case .file(let part, _, let path) = target else { return }
+        guard case .file(let part, _, let path) = target else { return true }
+        if let revision = try? Self.revision(of: part.path), revision < revisionMin { return false }
         do throws(FileError) { try part.publish() } catch { throw Failure("could not rename \(part.path) to \(path) (\(error.reason))") }
+        return true
+    }
+
+    /// A compaction may have removed the last row.
+    private static func revision(of path: String) throws(BoltError) -> Int64 {
+        let reader: BoltReader = try BoltReader(path)
+        var keys: [[UInt8]?] = [try reader.value(.finishedCompactRevision), try reader.value(.scheduledCompactRevision)]
+        for bucket in try reader.buckets() where bucket.name == Array(Bucket.key.name.utf8) { keys.append(try reader.lastKey(of: bucket)) }
+        return keys.compactMap { $0.flatMap { RevisionKey.decode($0.rawSpan)?.revision.main } }.max() ?? 1
     }
 }

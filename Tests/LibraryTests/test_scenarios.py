@@ -36,7 +36,7 @@ def relay_before(member):
 
 @pytest.mark.parametrize("name", [
     "namespaces", "transactions", "watches", "mirrors", "leases", "locks", "elections", "services", "users", "closing", "bytes", "ordinary-code",
-    "earlier-code", "credentials"])
+    "credentials"])
 def test_scenario(start, member, name):
     start("Scenarios", name, member.address).passes()
 

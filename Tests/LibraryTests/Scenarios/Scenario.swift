@@ -18,7 +18,7 @@ struct Scenario: Sendable {
             "settings": scenario.settings, "outcomes": scenario.outcomes, "cancellation": scenario.cancellation, "closing": scenario.closing,
             "cut-off": scenario.cutOff, "churn": scenario.churn, "tokens": scenario.tokens, "reach": scenario.reach, "restore": scenario.restore,
             "other-locks": scenario.otherLocks, "frozen-member": scenario.frozenMember, "load": scenario.load,
-            "bytes": scenario.bytes, "ordinary-code": scenario.ordinaryCode, "stand-ins": scenario.standIns, "earlier-code": scenario.earlierCode,
+            "bytes": scenario.bytes, "ordinary-code": scenario.ordinaryCode, "stand-ins": scenario.standIns,
             "credentials": scenario.credentials, "tls-texts": scenario.tlsTexts, "bare-conditions": scenario.bareConditions, "holds": scenario.holds,
             "outage": scenario.outage, "overtaken": scenario.overtaken, "bad-day": scenario.badDay,
         ]

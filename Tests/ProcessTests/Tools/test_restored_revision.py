@@ -13,6 +13,10 @@ from test_different_data import days, restore  # noqa: F401
 BUMP = 1_000_000_000
 
 
+def bump(amount):
+    return [] if amount is None else [f"--bump-revision={amount}", *["--mark-compacted"] * (amount > 0)]
+
+
 def revision(member):
     return member.call("Range", key=b"k").header.revision
 
@@ -41,20 +45,35 @@ def test_etcd_admin_exceeds_the_cluster_that_it_replaces(three, tmp_path):
         assert three.any().get(b"k") == b"saved"
 
 
-def test_a_member_does_not_serve_with_an_upstream_peer_that_kept_the_revision(clusters, days):  # noqa: F811
+@pytest.mark.parametrize(("own", "others"), [(None, 0), (0, 1000), (None, 2 * BUMP)])
+def test_a_member_does_not_serve_with_upstream_peers_of_another_revision(clusters, days, own, others):  # noqa: F811
     cluster = clusters("ours", "3.5.16", "3.5.16", start=False)
     ours, *upstream = cluster.members
-    restore(ours, days / "monday")
+    restore(ours, days / "monday", paths.OUR_UTL, *bump(own))
     for member in upstream:
-        restore(member, days / "monday", paths.ETCDUTL)
+        restore(member, days / "monday", paths.ETCDUTL, *bump(others))
     cluster.spawn()
     until(lambda: upstream[0].put(b"k", b"new"), "a write")
-    until(lambda: "--bump-revision" in ours.log(), "advice")
-    assert "--bump-revision" in ours.answer("Range", key=b"k", serializable=True).details
+    until(lambda: "--bump-revision" in ours.log(), ours.log)
+    until(lambda: "began with other data" in ours.answer("Range", key=b"k", serializable=True).details, ours.log)
 
     ours.kill()
     ours.forget()
-    restore(ours, days / "monday", paths.OUR_UTL, "--bump-revision", "0")
+    restore(ours, days / "monday", paths.OUR_UTL, *bump(others))
     ours.start()
     assert until(lambda: ours.get(b"k"), "a read") == b"new"
     assert revision(ours) == revision(upstream[0])
+
+
+def test_a_restored_member_that_has_missed_a_compaction_serves_with_upstream_peers(clusters, days):  # noqa: F811
+    cluster = clusters("ours", "3.5.16", "3.5.16", start=False)
+    ours, *upstream = cluster.members
+    for member in cluster.members:
+        restore(member, days / "monday", paths.OUR_UTL if member is ours else paths.ETCDUTL, *bump(BUMP))
+    for member in upstream:
+        member.spawn()
+    written = [until(lambda: upstream[0].put(b"k", b"new"), "a write").header.revision for _ in range(5)]
+    upstream[0].call("Compact", revision=written[-1], physical=True)
+    ours.start()
+    assert until(lambda: ours.get(b"k"), ours.log) == b"new"
+    assert "--bump-revision" not in ours.log()

@@ -77,6 +77,12 @@ struct ReadQueue {
         return context
     }
 
+    /// Adds a barrier without reads, and returns its context. Nil if Raft accepts no more reads.
+    mutating func addOwnBarrier(with raft: inout RaftNode, deadline: Instant) -> UInt64? {
+        do throws(RaftError) { try raft.readIndex(context: nextContext) } catch { return nil }
+        return addBarrier([], deadline: deadline)
+    }
+
     /// Raft has found the read index of a barrier.
     mutating func found(_ index: LogIndex, context: UInt64) {
         if let position = position(of: context) { barriers[position].index = index } else { late += 1 }
@@ -136,9 +142,8 @@ struct ReadQueue {
     /// This leader may have been succeeded: a majority is to confirm it.
     mutating func confirmLeadership(with raft: inout RaftNode) {
         leadership = .doubted
-        do throws(RaftError) { try raft.readIndex(context: nextContext) } catch { return }
         // It is never given up: a later leader's answer ends it too.
-        leadership = .beingConfirmed(context: addBarrier([], deadline: .distantFuture))
+        if let context = addOwnBarrier(with: &raft, deadline: .distantFuture) { leadership = .beingConfirmed(context: context) }
     }
 
     /// With every tick.

@@ -5,6 +5,7 @@ import EtcdWire
 import Lease
 import MVCC
 import Raft
+import Safeguards
 import StateMachine
 import Storage
 
@@ -125,6 +126,7 @@ extension Replica {
         guard !due.isEmpty else { return }
         for barrier in due {
             let isReached = barrier.isReached(by: state.applied)
+            if raisedRevision.isOpen { judgeRaisedRevision(at: barrier.context, isReached: isReached, into: &effects) }
             for read in barrier.reads {
                 if isReached {
                     serve(read, askedAt: barrier.deadline - configuration.requestTimeout, into: &effects)

@@ -1,6 +1,7 @@
 import Cluster
 import EtcdBase
 import EtcdWire
+import MVCC
 import Safeguards
 import StateMachine
 
@@ -13,41 +14,53 @@ extension Replica {
     }
 
     mutating func checkRaisedRevision(of encounter: Encounter, into effects: inout Effects) {
-        guard history.raisedRevision != nil else { return }
-        raisedRevision.noteConnection(to: encounter.target, isUpstream: encounter.peer.program == .upstream, now: now)
+        guard history.isRecovery else { return }
+        raisedRevision.noteConnection(to: encounter.target, isUpstream: encounter.peer.program == .upstream, raised: history.raisedRevision, now: now)
         askForRaisedRevision(into: &effects)
     }
 
     /// With every tick.
     mutating func askForRaisedRevision(into effects: inout Effects) {
         guard raisedRevision.isOpen else { return }
-        for (peer, revision) in raisedRevision.takeQuestions(among: Set(state.membership.members.keys), now: now) {
+        let members: Set<MemberID> = Set(state.membership.members.keys)
+        for (peer, revision) in raisedRevision.takeQuestions(among: members, own: state.store.currentRevision, now: now) {
             monitors.calls.ask(peer, .peerHashKV, HashReport.request(revision: revision), for: .raisedRevision, into: &effects)
+        }
+        if raisedRevision.needsBarrier, let context = reads.addOwnBarrier(with: &raft, deadline: now + configuration.requestTimeout) {
+            raisedRevision.noteBarrier(context)
         }
         reviewStatus(into: &effects)
     }
 
     mutating func raisedRevisionAnswered(by peer: MemberID, _ answer: PeerAnswer, into effects: inout Effects) {
-        let raised: Int64 = history.raisedRevision ?? 0
-        if raisedRevision.answered(by: peer, hasRevision: answer.showsRevision, raised: raised, now: now) {
-            effects.errors.append(
-                "this member was restored at revision \(raised), but upstream member \(peer.hex) has a lower revision, so the two cannot serve "
-                    + "together. Upstream's etcdutl does not raise the revision by default. Stop all members, and restore each into a new "
-                    + "directory with the same --bump-revision: 0 keeps the snapshot's revision")
-        }
+        if raisedRevision.answered(by: peer, answer.aboutRevision, now: now) { reportRevision(of: peer, "lower", into: &effects) }
         askForRaisedRevision(into: &effects)
         reviewStatus(into: &effects)
+    }
+
+    @inline(never)
+    mutating func judgeRaisedRevision(at barrier: UInt64, isReached: Bool, into effects: inout Effects) {
+        for peer in raisedRevision.passedBarrier(barrier, own: isReached ? state.store.currentRevision : nil, now: now) {
+            reportRevision(of: peer, "higher", into: &effects)
+        }
+        reviewStatus(into: &effects)
+    }
+
+    private func reportRevision(of peer: MemberID, _ comparison: String, into effects: inout Effects) {
+        effects.errors.append(
+            "upstream member \(peer.hex) has a \(comparison) revision than this restored member, so the two cannot serve together. All members "
+                + "must be restored with the same --bump-revision, whose default is 0 in upstream's etcdutl and 1000000000 in etcd-swift's. If a "
+                + "majority serves clients, replace the other members. Otherwise stop all members, and restore each into a new directory")
     }
 }
 
 extension PeerAnswer {
-    /// Whether the peer has reached the revision whose hash it was asked for. Nil if the answer does not say.
-    fileprivate var showsRevision: Bool? {
+    fileprivate var aboutRevision: RaisedRevisionCheck.Answer {
         switch self {
-        case .body: true
-        case .status(_, let text) where Array(text.utf8).contains(Array("has been compacted".utf8)): true
-        case .status(_, let text) where Array(text.utf8).contains(Array("is a future revision".utf8)): false
-        case .status, .unreachable: nil
+        case .body: .hashed
+        case .status(_, let text) where Array(text.utf8).contains(Array("has been compacted".utf8)): .compacted
+        case .status(_, let text) where Array(text.utf8).contains(Array("is a future revision".utf8)): .future
+        case .status, .unreachable: .none
         }
     }
 }

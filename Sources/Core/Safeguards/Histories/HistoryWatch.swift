@@ -70,6 +70,9 @@ package struct HistoryWatch {
 
     private var descent: Descent { record.descent(of: origin) }
 
+    /// Whether the history began with a restore or a forced start.
+    package var isRecovery: Bool { origin?.rewoundAt ?? 0 != 0 }
+
     /// The revision with which the history began, if its restore has raised it.
     package var raisedRevision: Int64? {
         guard let origin, let saved = descent.ancestors.first?.sharedRevision else { return nil }

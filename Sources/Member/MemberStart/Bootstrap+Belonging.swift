@@ -60,12 +60,14 @@ extension Bootstrap {
         }
         // A forced cluster may have begun later than its log.
         guard isRestored else { return stored }
-        // A compaction that the snapshot has asked for goes on without any entry.
-        let isCompacting = database.value(.meta, key: MetaKey.scheduledCompactRevision.bytes) != nil
+        let present: Origin = try origin(of: database, rewoundAt: stored.rewoundAt)
+        // A scheduled compaction continues without any entry. It changes the checksum, and may remove the last row if that is a deletion.
+        if let row = database.value(.meta, key: MetaKey.scheduledCompactRevision.bytes), !stored.isEmpty {
+            let compacted: Int64 = RevisionKey.decode(row.rawSpan)?.revision.main ?? 0
+            if (present.revision...max(present.revision, compacted)).contains(stored.revision) { return stored }
+        }
         // No log continues that origin: it may be left from the files that the restored ones have replaced.
-        if found.entries.isEmpty, !isCompacting || stored.isEmpty { return try newOrigin(of: database, isRewound: true, directory) }
-        guard !isCompacting else { return stored }
-        let present = try origin(of: database, rewoundAt: stored.rewoundAt)
+        if found.entries.isEmpty { return try newOrigin(of: database, isRewound: true, directory) }
         guard present.differs(from: stored), present.forced.differs(from: stored) else { return stored }
         throw StartError(
             "the log in \(walDirectory) continues \(stored) (\(directory.originFile)), but the database in \(directory.snap) is one with "

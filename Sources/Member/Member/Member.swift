@@ -100,7 +100,8 @@ package final class Member {
         configuration.commitNewsWait = flags.sharesTurns ? ReplicaAlarm.commitNewsWait : .zero
         configuration.readers = ReplicaDriver.readerCount
         let probe = StartProbe(
-            listeners: peerListeners, dialer: security.dialer, limits: PeerLimits(flags, connections: connections.peers), logger: logger)
+            listeners: peerListeners, clientListeners: listeners + httpListeners + (pod?.livenessServer == nil ? metricsListeners : []),
+            dialer: security.dialer, limits: PeerLimits(flags, connections: connections.peers), logger: logger)
         let found = try Bootstrap(
             flags: flags, peers: HTTPRemotePeers(dialer: security.dialer), replicaConfiguration: configuration, logger: logger, probe: probe,
             pod: pod

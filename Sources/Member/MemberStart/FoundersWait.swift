@@ -18,7 +18,8 @@ struct FoundersWait {
     let timeout: Interval
 
     private static let retryPause: Interval = .milliseconds(100)
-    private static let firstReport: Interval = .seconds(2)
+    /// Until then, clients are left waiting, because members that start together need only moments.
+    private static let firstReport: Interval = .seconds(3)
     private static let reportInterval: Interval = .seconds(10)
 
     /// What is known about one address.
@@ -48,6 +49,8 @@ struct FoundersWait {
         defer { server.shutDown() }
         let client = PooledHTTPClient(loop, dialer: probe.dialer)
         defer { client.close() }
+        let notice = WaitNotice("this member has no data, and waits for the other initial members; its log lists them")
+        defer { notice.shutDown() }
         var nextReport: Instant = Clock.now + Self.firstReport
         while true {
             let answers: [FoundingCheck.Answer] = questions.compactMap(\.answer)
@@ -57,6 +60,7 @@ struct FoundersWait {
             // Those that have answered are asked again too, because they may have become a running cluster.
             for question in questions where question.askAt.map({ $0 <= Clock.now }) == true { ask(question, client) }
             if nextReport <= Clock.now {
+                if !notice.isServing { try notice.serve(probe.clientListeners, on: loop) }
                 report(silent)
                 nextReport = Clock.now + Self.reportInterval
             }
@@ -88,7 +92,8 @@ struct FoundersWait {
         probe.logger.warn(
             "this member has no data, and bootstraps the cluster only after every initial member has answered, because one of them may have the "
                 + "cluster's data. If this member should have data, check that its volume is mounted. To create a new cluster without the missing "
-                + "members, start all others with --initial-cluster=\(rest.joined(separator: ",")), and add the missing members later",
+                + "members, start all others without discovery and with --initial-cluster=\(rest.joined(separator: ",")), and add the missing "
+                + "members later",
             ["waiting-for": .strings(silent.map { "\($0.member.name) at \($0.url.text): \($0.failure ?? "no answer yet")" })])
     }
 

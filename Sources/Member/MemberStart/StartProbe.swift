@@ -12,12 +12,15 @@ import Replica
 /// Meets the peers of a member that has not started yet. It takes no part in Raft, and writes no file. The starting thread.
 package struct StartProbe {
     let listeners: [Listener]
+    /// For clients and scrapers.
+    let clientListeners: [Listener]
     let dialer: Dialer
     let limits: PeerLimits
     let logger: Logger
 
-    package init(listeners: [Listener], dialer: Dialer, limits: PeerLimits, logger: Logger) {
+    package init(listeners: [Listener], clientListeners: [Listener], dialer: Dialer, limits: PeerLimits, logger: Logger) {
         self.listeners = listeners
+        self.clientListeners = clientListeners
         self.dialer = dialer
         self.limits = limits
         self.logger = logger

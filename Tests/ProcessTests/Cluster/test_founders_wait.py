@@ -4,6 +4,7 @@ import re
 
 import pytest
 
+from etcdtest.pair import http
 from etcdtest.waiting import until
 
 WAITS = "only after every initial member has answered"
@@ -34,7 +35,8 @@ def test_two_emptied_members_serve_no_empty_cluster(three):
         member.spawn()
     for member in emptied:
         wait_for_report(member, keeper)
-        assert member.answer("Range", key=b"k", timeout=1).code != "OK"
+        assert "waits for the other initial members" in member.answer("Range", key=b"k").details
+        assert [http(member.endpoint + page)[0] for page in ("/livez", "/health", "/readyz")] == [200, 503, 503]
         assert not list(member.data.glob("member/wal/*.wal"))
     keeper.spawn()
     for member in emptied:
@@ -76,7 +78,7 @@ def test_the_members_that_run_start_without_the_missing_one_by_the_advice(cluste
         wait_for_report(member, missing)
     for member in present:
         assert member.stop() == 0
-        member.initial_cluster = re.findall(r"start all others with --initial-cluster=(\S+), and add", member.log())[-1]
+        member.initial_cluster = re.findall(r"and with --initial-cluster=(\S+), and add", member.log())[-1]
     for member in present:
         member.spawn()
     until(lambda: present[0].put(b"k", b"v"), cluster.tails)

@@ -60,5 +60,6 @@ package enum FoundingCheck {
             + "etcdctl member add \(me.name.isEmpty ? "NAME" : me.name) --peer-urls=\(me.peerURLs.joined(separator: ",")), "
             + "then start it with --initial-cluster-state=existing, the --initial-cluster that was printed, and an empty --data-dir and --wal-dir. "
             + "Do so only if the member does not run elsewhere, and keep whatever is left of its data"
+            + (isRemoved ? "" : ". If most members have lost their data, see \"A majority is lost\" in the recovery guide")
     }
 }

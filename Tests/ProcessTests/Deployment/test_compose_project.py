@@ -95,7 +95,10 @@ def test_up_fails_if_no_member_can_start_but_not_if_one_cannot(checkout):
     checkout.set(ETCD_QUOTA_BACKEND_BYTES="8GB")
     assert "startup-check" in checkout.refused("docker compose up --detach").splitlines()[-1]
     assert 'invalid value "8GB" for ETCD_QUOTA_BACKEND_BYTES' in checkout.do("docker compose logs startup-check")
-    checkout.set(ETCD_QUOTA_BACKEND_BYTES="", ETCD1_QUOTA_BACKEND_BYTES="8GB")
+    # A new cluster needs all its members.
+    checkout.set(ETCD_QUOTA_BACKEND_BYTES="")
+    checkout.do("docker compose up --detach --wait")
+    checkout.set(ETCD1_QUOTA_BACKEND_BYTES="8GB")
     checkout.do("docker compose up --detach")
     until(lambda: checkout.do("etcdctl put hello world"), checkout.logs, pause=1)
     (checkout.folder / "compose.override.yaml").write_text("services: {etcd2: {environment: {ETCD_LOG_LEVEL: verbose}}}\n")

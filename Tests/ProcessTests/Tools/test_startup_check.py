@@ -3,7 +3,7 @@
 import socket
 import subprocess
 
-from etcdtest import paths
+from etcdtest import paths, utl
 from etcdtest.server import free_port
 from etcdtest.waiting import PATIENCE
 
@@ -18,3 +18,14 @@ def test_a_member_that_is_still_starting_passes_and_one_that_has_exited_fails():
     with socket.create_server(("127.0.0.1", 0)) as silent, check(silent.getsockname()[1]) as starting, check(free_port()) as exited:
         assert starting.wait(PATIENCE) == 0, starting.stderr.read()
         assert exited.wait(PATIENCE) == 1 and "do not keep running: m1" in exited.stderr.read()
+
+
+def test_a_new_cluster_fails_if_one_member_does_not_run(clusters):
+    cluster = clusters("ours", "ours", "ours", start=False)
+    founders = ",".join(f"{member.name}={member.peer_url}" for member in cluster.members)
+    for member in cluster.members[1:]:
+        member.initial_cluster = founders
+        member.spawn()
+    endpoints = ",".join(member.address for member in cluster.members)
+    done = utl.run(paths.OURS.with_name("etcd-admin"), "startup-check", f"--founders={founders}", f"--endpoints={endpoints}", code=1)
+    assert "do not keep running: m1\n" in done.stderr

@@ -10,14 +10,15 @@ import Service
 /// `etcd-admin startup-check`: decides whether the members of a Compose project have started, so that `docker compose up --detach` can fail.
 ///
 /// It passes if the cluster serves, or if most initial members keep running: they may need long to read their data, or to find each other.
-/// The check never stops a member, and no member or proxy waits for it.
+/// A new cluster needs all of them. The check never stops a member, and no member or proxy waits for it.
 struct StartupCheck {
     static var command: Command {
         Command(
             "startup-check", "Fail if the members of a Compose project exit at each start",
             text: """
                 Succeeds as soon as the cluster serves, or most --founders have accepted connections for 10 seconds without a break.
-                Otherwise it fails after 20 seconds, and prints the invalid settings among its own ETCD_ variables.
+                A new cluster needs all of them. Otherwise it fails after 20 seconds, and prints the invalid settings among its own
+                ETCD_ variables.
                 """,
             flags: [.string("listen-url", "after a success, keep running and answer health checks at this URL")]
         ) { invocation throws(ExitError) in
@@ -53,7 +54,10 @@ struct StartupCheck {
     /// Returns the members that keep the cluster from starting. The list is empty if the cluster has started.
     private func awaitStart() throws(ExitError) -> [EtcdConfiguration.Member] {
         let client: BlockingClient = try admin.command.client()
-        client.channel.onAttemptFailed = nil
+        var isBootstrapping: Bool = false
+        client.channel.onAttemptFailed = { _, status in
+            if Array(status.message.utf8).contains(Array("waits for the other initial members".utf8)) { isBootstrapping = true }
+        }
         client.timeout = 0.5
         defer { client.close() }
         let limit: Instant = Clock.now + Self.timeout
@@ -62,8 +66,7 @@ struct StartupCheck {
         defer { for probe in probes { probe.close() } }
         while !isServing(client) {
             let failing: [EtcdConfiguration.Member] = zip(admin.founders, probes).filter { $1.uptime < Self.runTimeMin }.map(\.0)
-            let isMajorityRunning: Bool = 2 * failing.count < admin.founders.count
-            if isMajorityRunning { break }
+            if isBootstrapping ? failing.isEmpty : 2 * failing.count < admin.founders.count { break }
             if limit <= Clock.now { return failing }
             client.loop.pause(.milliseconds(100))
         }

@@ -20,7 +20,8 @@ extension Evidence {
     var withoutOverruledRivals: Evidence {
         guard !standing.overruledRivals.isEmpty else { return self }
         func isHeard(_ meeting: Meeting) -> Bool {
-            let isOverruled: Bool = meeting.dial.showsOtherHistory && own.marks(fitting: meeting.peer).contains(where: standing.overruledRivals.contains)
+            let isOverruled: Bool =
+                meeting.dial.showsOtherHistory && own.marks(fitting: meeting.peer).contains(where: standing.overruledRivals.contains)
             return !isOverruled || meeting.peer.hasTakenOver(from: own)
         }
         return Evidence(

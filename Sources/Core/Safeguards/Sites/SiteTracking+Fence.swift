@@ -84,7 +84,8 @@ extension SiteTracking {
     private mutating func liftFence(into output: inout SiteOutput) {
         guard memory.supersededAt != 0 else { return }
         endFence(into: &output)
-        output.warnings.append("this member is no longer fenced: the recovered member runs on its original data again, or this member's own cluster is in service")
+        output.warnings.append(
+            "this member is no longer fenced: the recovered member runs on its original data again, or this member's own cluster is in service")
     }
 
     private mutating func endFence(into output: inout SiteOutput) {

@@ -18,7 +18,8 @@ extension ModelMachines {
         let rivals: [UInt64] = disk.fencedBy + evidence.rivals.map(\.fingerprint)
         guard !rivals.isEmpty, evidence.verdict(overruling: rivals) == .goOn else { return nil }
         let others: [Disk] = (disks + [original]).compactMap(\.self).filter { $0.history != disk.history }
-        disk.keptAgainst.formUnion(others.filter { disk.facts.asTold.marks(fitting: $0.facts.asTold).contains(where: rivals.contains) }.map(\.history))
+        disk.keptAgainst.formUnion(
+            others.filter { disk.facts.asTold.marks(fitting: $0.facts.asTold).contains(where: rivals.contains) }.map(\.history))
         disk.overruledRivals = Set(disk.overruledRivals + rivals).ordered()
         disk.fencedBy = []
         disk.supersededAt = nil

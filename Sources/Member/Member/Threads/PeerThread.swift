@@ -162,7 +162,6 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
 
     var isLeader: Bool { shared.isLeader }
 
-
     func posted(_ messages: [Message]) {
         assert(loop.isOwnedByThisThread)
         shared.traffic.received(messages)

@@ -80,7 +80,7 @@ def run(cluster: Cluster, directory) -> None:
     cluster.ctl(1, "del", "before/7")
     one_member_is_restored_and_catches_up(cluster, snapshot, kept)
     the_leader_is_killed_and_no_acknowledged_write_is_lost(cluster)
-    all_is_restored_at_the_snapshots_revision(cluster, snapshot, kept)
+    all_is_restored_above_the_last_revision(cluster, snapshot, kept)
     # Also in a restored cluster the others recognize a member that comes back without its data.
     a_member_that_lost_its_disk_is_replaced(cluster)
 
@@ -203,9 +203,12 @@ def a_member_that_lost_its_disk_is_replaced(cluster):
     assert cluster.everything(1) == cluster.everything(0)
 
 
-def all_is_restored_at_the_snapshots_revision(cluster, snapshot, kept):
-    assert cluster.everything(0)[0] > kept[0]
+def all_is_restored_above_the_last_revision(cluster, snapshot, kept):
+    replaced = cluster.everything(0)[0]
+    assert replaced > kept[0]
     restored = cluster.verb("restore", FILE=str(snapshot))
+    kept = (cluster.everything(0)[0], kept[1])
+    assert kept[0] > replaced
     # With the learner, which does not belong to the restored cluster.
     before = paths.ROOT / re.search(r"what the members had before is kept in (\S+);", restored.stdout).group(1)
     assert sorted(path.parts[-4] for path in before.glob("*/member/snap/lmdb")) == ["etcd0", "etcd1", "etcd2", "etcd3"], restored

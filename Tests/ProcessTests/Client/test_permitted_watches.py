@@ -73,10 +73,14 @@ class Deployment:
 
     def watch_from_now(self, key: bytes):
         self.start_watchers(b"watch %s\n" % key)
-        names = ["etcd_debugging_mvcc_watcher_total"]
-        if self.server is not self.member:
-            names = ["etcd_swift_proxy_member_watches", "etcd_grpc_proxy_watchers_coalescing_total"]
-        until(lambda: sum(sum(metrics.values(metrics.scrape(self.server), name).values()) for name in names) == 2, "both watches")
+
+        def count():
+            if self.server is self.member:
+                text, names = metrics.scrape(self.member), ["etcd_debugging_mvcc_watcher_total"]
+            else:
+                text, names = self.server.get("/proxy/metrics")[2], ["etcd_swift_proxy_member_watches", "etcd_grpc_proxy_watchers_coalescing_total"]
+            return sum(sum(metrics.values(text, name).values()) for name in names)
+        until(lambda: count() == 2, "both watches")
 
     def start_watchers(self, commands: bytes):
         for name, program in {"upstream": paths.ETCDCTLS["3.5.16"], "ours": paths.ETCDCTL}.items():

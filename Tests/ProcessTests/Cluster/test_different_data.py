@@ -6,6 +6,7 @@ import shutil
 import pytest
 
 from etcdtest import paths, utl
+from etcdtest.founders import answering_at
 from etcdtest.pair import http
 from etcdtest.proxy import Proxy
 from etcdtest.rpc import Client, watch
@@ -70,9 +71,10 @@ def test_a_member_of_another_snapshot_serves_nothing_until_it_is_restored_alike(
     """etcd 9096."""
     cluster = clusters("ours", "ours", "ours", start=False)
     first, second, odd = cluster.members
-    restore(first, days / "tuesday")
-    restore(second, days / "tuesday", program)
-    restore(odd, days / "monday", program)
+    alike = ["--bump-revision=0"]
+    restore(first, days / "tuesday", paths.OUR_UTL, *alike)
+    restore(second, days / "tuesday", program, *alike)
+    restore(odd, days / "monday", program, *alike)
     cluster.spawn()
     until(lambda: first.put(b"other"), "a write")
     until(lambda: "began with other data" in odd.answer("Range", key=b"k", serializable=True).details, "a refusal")
@@ -82,7 +84,7 @@ def test_a_member_of_another_snapshot_serves_nothing_until_it_is_restored_alike(
 
     odd.kill()
     odd.forget()
-    restore(odd, days / "tuesday")
+    restore(odd, days / "tuesday", paths.OUR_UTL, *alike)
     odd.start()
     assert until(lambda: odd.get(b"k"), "a read") == b"tuesday"
     until(lambda: first.metric("etcd_swift_members_of_other_origin") == 0, "the metric")
@@ -95,10 +97,10 @@ def test_empty_members_do_not_outvote_a_restored_one(clusters, days):
         restore(member, member is restored and days / "monday")
     restored.spawn()
     until(lambda: http(restored.endpoint + "/livez")[0] == 200, "the restored member runs")
-    for member in empty:
-        member.spawn()
-    for member in empty:
-        assert member.wait_exit() == 1
+    for member, other in (empty, empty[::-1]):
+        with answering_at(other.peer_url):
+            member.spawn()
+            assert member.wait_exit() == 1
         assert "Restore the same snapshot for this member too" in member.log_tail()
     assert restored.running()
 
@@ -364,7 +366,7 @@ def test_the_watchers_of_a_proxy_are_told_of_a_restore_too(member, tmp_path):
         until(lambda: len(connected.events[0]) == 20, "the events")
         member.kill()
         shutil.rmtree(member.data)
-        utl.restore(paths.OUR_UTL, tmp_path / "saved", member)
+        utl.restore(paths.OUR_UTL, tmp_path / "saved", member, "--bump-revision=0")
         member.start()
         until(lambda: connected.canceled, "the end of the watch that was open")
         assert connected.canceled[0].compact_revision == restored

@@ -3,6 +3,7 @@
 import contextlib
 
 from etcdtest.cluster import patiently
+from etcdtest.founders import answering_at
 from etcdtest.logs import unexpected_warnings
 from etcdtest.proxy import Proxy
 from etcdtest.rpc import watch
@@ -41,8 +42,9 @@ def test_a_watch_that_requires_a_leader_waits_for_the_first_election(clusters):
     cluster = clusters("ours", "ours", start=False, heartbeat=100, election=5000)
     first, second = cluster.members
     first.initial_cluster = second.initial_cluster = f"{first.name}={first.peer_url},{second.name}={second.peer_url}"
-    first.spawn()
-    until(lambda: first.metric("etcd_server_has_leader") == 0, first.log)
+    with answering_at(second.peer_url):
+        first.spawn()
+        until(lambda: first.metric("etcd_server_has_leader") == 0, first.log)
     with contextlib.closing(Stream(first, [("hasleader", "true")])) as stream:
         stream.send(watch.WatchRequest(create_request={"key": b"k"}))
         until(lambda: first.metric(WATCH_CALLS) == 1, "the stream has reached the member")

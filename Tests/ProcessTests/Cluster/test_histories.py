@@ -8,6 +8,7 @@ import pytest
 
 from etcdtest import ctl, paths, utl
 from etcdtest.cluster import PROGRAMS
+from etcdtest.founders import answering_at
 from etcdtest.pair import http
 from etcdtest.waiting import PATIENCE, until
 
@@ -336,7 +337,8 @@ def test_a_forced_member_yields_to_a_new_majority_that_has_taken_writes(three):
     for member in others:
         member.forget()
         member.spawn()
-    three.wait_health(others)
+    with answering_at(first.peer_url):
+        three.wait_health(others)
     others[0].put(b"own")
     first.flags.append(FORCE)
     first.spawn()

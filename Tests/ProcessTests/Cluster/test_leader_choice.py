@@ -7,6 +7,7 @@ import time
 import pytest
 
 from etcdtest.cluster import Writer
+from etcdtest.founders import answering_at
 from etcdtest.waiting import throughout, until
 from syncs import delayed_syncs
 
@@ -25,10 +26,12 @@ def test_the_highest_priority_leads_but_not_at_once_after_its_return_or_a_transf
     low, middle, high = cluster.members
     middle.flags.append("--leader-priority=1")
     high.flags.append("--leader-priority=1000")
-    cluster.spawn()
-    high.kill()
-    low.wait_ready()
-    middle.wait_ready()
+    for member in cluster.members:
+        member.initial_cluster = ",".join(f"{one.name}={one.peer_url}" for one in cluster.members)
+    with answering_at(high.peer_url):
+        low.spawn()
+        middle.start()
+        low.wait_ready()
 
     # An election leaves no hold-back, unlike a transfer. So the members are restarted until the right one has won.
     def is_elected():

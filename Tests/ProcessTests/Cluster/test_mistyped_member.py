@@ -5,6 +5,7 @@ import json
 import pytest
 
 from etcdtest.cluster import patiently
+from etcdtest.founders import answering_at
 from etcdtest.server import free_port
 from etcdtest.waiting import until
 
@@ -43,10 +44,13 @@ def test_a_voter_that_starts_late_gets_all_writes_and_is_needed_from_then_on(clu
 def test_different_lists_of_peers_give_the_log_record_that_hydra_matches(clusters):
     cluster = clusters("ours", "ours", start=False)
     first, second = cluster.members
-    listed = f"{first.name}={first.peer_url},{second.name}={second.peer_url},third=http://127.0.0.1:{free_port()}"
+    third = f"http://127.0.0.1:{free_port()}"
+    listed = f"{first.name}={first.peer_url},{second.name}={second.peer_url},third={third}"
     for member, peers in ((first, listed.rpartition(",")[0]), (second, listed)):
         member.initial_cluster = peers
         member.spawn()
+    with answering_at(third):
+        until(lambda: "starting local member" in second.log(), second.log)
 
     def records():
         lines = [json.loads(line) for member in cluster.members for line in member.log().splitlines() if line.endswith("}")]

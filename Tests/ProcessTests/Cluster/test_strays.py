@@ -5,6 +5,7 @@ import shutil
 import threading
 
 from etcdtest.cluster import patiently
+from etcdtest.founders import answering_at
 from etcdtest.waiting import until
 
 
@@ -36,13 +37,14 @@ def test_a_fourth_member_of_the_earlier_cluster_goes_and_keeps_its_data(three):
     assert [voter.get(b"k") for voter in voters] == [b"new"] * 3
 
 
-def test_the_leader_of_the_earlier_cluster_wakes_up_and_goes(three):
+def test_the_leader_of_the_earlier_cluster_comes_back_and_goes(three):
     stray, others = three.leader(), three.followers()
     for number in range(30):
         stray.put(b"k", b"%d" % number)
-    stray.freeze()
-    found_anew(three, others)
-    stray.resume()
+    stray.kill()
+    with answering_at(stray.peer_url):
+        found_anew(three, others)
+    stray.spawn()
     assert stray.wait_exit() == 1 and "left from the earlier one" in stray.log()
     assert [member.get(b"k") for member in others] == [b"new"] * 2
     # The majority also starts beside it.

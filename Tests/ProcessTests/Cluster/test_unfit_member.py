@@ -10,6 +10,7 @@ import pytest
 
 from etcdtest import paths, utl
 from etcdtest.cluster import SHORT_LOG
+from etcdtest.founders import answering_at
 from etcdtest.pair import http
 from etcdtest.rpc import Client, lease, watch
 from etcdtest.server import Server
@@ -234,14 +235,16 @@ def test_a_founder_that_starts_late_answers_nothing_from_its_empty_store(cluster
         member.initial_cluster = ",".join(f"{one.name}={one.peer_url}" for one in cluster.members)
     for member in early:
         member.spawn()
-    revision = until(lambda: early[0].put(b"k"), "a write").header.revision
+    with answering_at(late.peer_url):
+        revision = until(lambda: early[0].put(b"k"), "a write").header.revision
     for member in early:
-        member.pause()
-    late.spawn()
-    until(lambda: late.answer("Status").details == "etcdserver: no leader", "a refusal")
+        member.kill()
+    with answering_at(*(member.peer_url for member in early)):
+        late.spawn()
+        until(lambda: late.answer("Status").details == "etcdserver: no leader", "a refusal")
     assert http(late.endpoint + "/livez")[0] == 200
     for member in early:
-        member.resume()
+        member.spawn()
     assert first_answers(late) == [revision] * 3
 
 

@@ -99,6 +99,7 @@ SCENARIOS = {
         "ops$ ! ETCDCTL_COMMAND_TIMEOUT=3s etcdctl del hello", "m1,m2,m3$ grep 'applying entry' /var/log/journal >> reports || true",
         "ops$ INDEX=$(grep -m1 -o '[0-9]*' reports)", "report-a-bug.md#all-members-crash-on-the-same-entry",
         "ops$ etcdutl log crashed-m1 --from $INDEX --limit 1\n…delete_range key=hello", "ops$ ln -s crashed-m1 backup.db",
+        'm1,m2,m3$ etcdutl() { command etcdutl "$@" $([ "$2" = restore ] && echo --with-uncommitted=false); }',
         "restore.md#restore-with-systemd", ALL_HAVE_THE_KEY,
     ],
     "quotas": [*CLUSTER, "quotas.md#set-a-quota"],

@@ -10,6 +10,7 @@ import pytest
 
 from etcdtest import paths
 from etcdtest.certificates import Authority
+from etcdtest.founders import answering_at
 from etcdtest.rpc import Client
 from etcdtest.server import Server, free_port
 from etcdtest.waiting import PATIENCE, until
@@ -44,9 +45,11 @@ def test_systemd_is_told_what_the_member_does(stopped, manager):
 
 def test_a_member_without_a_leader_is_not_ready(stopped, manager):
     stopped.environment = {"NOTIFY_SOCKET": manager.getsockname(), "WATCHDOG_USEC": "1000"}
-    stopped.founding_flags = lambda: ["--initial-cluster", f"{stopped.name}={stopped.peer_url},other=http://127.0.0.1:{free_port()}"]
-    stopped.spawn()
-    until(lambda: "starting local member" in stopped.log(), stopped.log_tail)
+    other = f"http://127.0.0.1:{free_port()}"
+    stopped.founding_flags = lambda: ["--initial-cluster", f"{stopped.name}={stopped.peer_url},other={other}"]
+    with answering_at(other):
+        stopped.spawn()
+        until(lambda: "starting local member" in stopped.log(), stopped.log_tail)
     manager.settimeout(1)
     with pytest.raises(TimeoutError):
         manager.recv(4096)

@@ -216,7 +216,7 @@ def test_verbs_in_any_order_report_what_is_missing(cluster, tmp_path):
     verb("up")
     assert cluster.everything(1) == latest
     assert verb("restore", AT="2100-01-01", **backups).stdout.count("| started |") == 3
-    assert cluster.everything(1) == kept
+    assert cluster.everything(1) == (latest[0] + 1_000_000_000, kept[1])
     # What it has replaced can be put back, also if it was interrupted meanwhile.
     [before] = (tmp_path / "cluster/before").iterdir()
     (tmp_path / "cluster/replacing").write_text(before.name)

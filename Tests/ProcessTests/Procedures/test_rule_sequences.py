@@ -27,9 +27,9 @@ SEQUENCES = {
     "removal": (f"{STATIC}; image m1 m2; remove m2 at=m0; remove m1 at=m0; isolate m0; boot m1 m2; write m1; heal", "m1", "exited"),
     "single voter": (f"{GROWN}; stop {ALL}; wipe m0; start m0; write m0; start m1 m2", "m0", "fenced"),
     "first write": (f"{STATIC}; remove m0 at=m2; remove m1 at=m2; restore m0 m1 from=s1 cluster=m0,m1,m2", "m0", "diverged"),
-    "rejection": (f"{STATIC}; wipe m0; isolate m0; start m0; heal", "m0", "exited"),
-    "leftover member": (f"{STATIC}; stop m2; wipe m0 m1; start m0 m1; write m0; start m2", "m2", "exited"),
-    "different restores": (f"{STATIC}; wipe {ALL}; restore m0 from=s1 cluster=m0,m1,m2; start m1; start m2", "m1", "exited"),
+    "rejection": (f"{STATIC}; image m0; stop {ALL}; wipe {ALL}; start {ALL}; write m1; boot m0", "m0", "exited"),
+    "leftover member": (f"{STATIC}; static m3 token=other; move m2 to=m3; wipe m0 m1; start m0 m1; write m0; heal; start m2", "m2", "exited"),
+    "different restores": (f"{STATIC}; wipe {ALL}; restore m0 from=s1 cluster=m0,m1,m2; start m1; start m2", "m2", "exited"),
     "outdated start": ("static m0; image m0; add m1 at=m0; write m1; boot m0", "m0", "diverged"),
     "empty member": (f"{GROWN}; stop m2; wipe m0; start m0", "m0", "diverged"),
 }

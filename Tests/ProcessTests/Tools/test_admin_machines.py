@@ -8,6 +8,7 @@ import grpc
 import pytest
 
 from etcdtest import paths, utl
+from etcdtest.founders import answering_at
 from etcdtest.pair import http
 from etcdtest.server import Server
 from etcdtest.waiting import until
@@ -189,7 +190,9 @@ def test_a_member_that_has_started_empty_is_neither_joined_nor_restored_from(mac
         member.kill()
         member.forget()
         member.data.mkdir()
-    m3.spawn()
+    with answering_at(m1.peer_url, m2.peer_url):
+        m3.spawn()
+        until(lambda: "starting local member" in m3.log().rpartition("starting etcd")[2], m3.log)
     wait_listed(m3)
     assert "no restored cluster is waiting" in machines.run(m2, "--wait=1s", "join", code=1).stderr
     assert "has never had the cluster's data" in machines.run(m3, "restore", m3.data, code=1).stderr

@@ -42,7 +42,7 @@ def test_a_round_trip_through_official_and_our_members(tmp_path):
             cluster = ",".join(f"m{number}={server.peer_url}" for number, server in enumerate(ours))
             for number, server in enumerate(ours):
                 utl("snapshot", "restore", official, "--data-dir", server.data, "--name", f"m{number}", "--initial-cluster", cluster,
-                    "--initial-advertise-peer-urls", server.peer_url)
+                    "--initial-advertise-peer-urls", server.peer_url, "--bump-revision=0")
                 server.flags = ["--name", f"m{number}", "--initial-cluster", cluster]
                 server.spawn()
             for server in ours:

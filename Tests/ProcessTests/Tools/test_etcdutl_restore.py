@@ -33,12 +33,14 @@ def founding_members(log):
     ["--initial-cluster-token", "another"], ["--initial-memory-map-size", "1048576"],
     ["--name", "a", "--initial-cluster", "a=http://127.0.0.1:1,a=http://127.0.0.1:2,b=http://127.0.0.1:3",
      "--initial-advertise-peer-urls", "http://127.0.0.1:2,http://127.0.0.1:1", "--initial-cluster-token", "t"],
-    ["--bump-revision", "1000", "--mark-compacted"],
+    ["--bump-revision", "1000", "--mark-compacted"], ["--bump-revision", "0"],
 ], ids=lambda flags: " ".join(flags) or "none")
 def test_a_restore_founds_the_cluster_that_the_official_tool_founds(snapshot, tmp_path, flags):
     arguments = ["snapshot", "restore", snapshot["path"], "--data-dir"]
     ours = utl(*arguments, tmp_path / "ours", *flags).stderr
-    official = run(paths.ETCDUTL, *arguments, tmp_path / "official", *flags).stderr
+    # The official tool needs flags for what ours does by default.
+    default = [] if "--bump-revision" in flags else ["--bump-revision", "1000000000", "--mark-compacted"]
+    official = run(paths.ETCDUTL, *arguments, tmp_path / "official", *flags, *default).stderr
     assert founding_members(ours) == founding_members(official) != []
     for line in ("bumping latest revision", "marking revision compacted"):
         assert (line in ours) == (line in official)
@@ -214,8 +216,9 @@ def interrupted(large, server, flags) -> bool:
 def test_a_restore_that_is_killed_leaves_nothing_to_start_on_and_can_be_repeated(large, tmp_path, log):
     with Server(paths.OURS, label="restored") as server:
         flags = ["--wal-dir", tmp_path / "wal"] if log == "apart" else []
+        restore_flags = [*flags, "--bump-revision=0"]
         for _ in range(30):
-            if interrupted(large, server, flags):
+            if interrupted(large, server, restore_flags):
                 break
             # It was done before the signal, so it is repeated from the beginning.
             subprocess.run(["rm", "-rf", str(server.data), str(tmp_path / "wal")], check=True)
@@ -226,8 +229,8 @@ def test_a_restore_that_is_killed_leaves_nothing_to_start_on_and_can_be_repeated
         server.spawn()
         until(lambda: not server.running(), "the end of a member on half a restore")
         assert server.process.returncode > 0 and "member.restoring" in server.log(), server.log_tail()
-        if interrupted(large, server, flags):
-            restore(paths.OUR_UTL, large["path"], server, *flags)
+        if interrupted(large, server, restore_flags):
+            restore(paths.OUR_UTL, large["path"], server, *restore_flags)
         assert [path.name for path in server.data.iterdir()] == ["member"]
         server.start()
         client = Client(server.address)
@@ -245,7 +248,7 @@ def test_a_restore_that_is_killed_right_before_its_end_can_be_repeated(snapshot,
         (server.data / "member").rename(server.data / "member.restoring")
         (server.data / "member.restoring/wal-dir").write_text(str(wal))
         (server.data / "member.restoring/lock").write_text("")
-        restore(paths.OUR_UTL, snapshot["path"], server, "--wal-dir", f"{wal}/")
+        restore(paths.OUR_UTL, snapshot["path"], server, "--wal-dir", f"{wal}/", "--bump-revision=0")
         assert [path.name for path in server.data.iterdir()] == ["member"]
         assert sorted(path.name for path in (server.data / "member").iterdir()) == ["snap"]
         server.flags = ["--wal-dir", str(wal)]
@@ -291,7 +294,7 @@ def test_a_full_disk_is_reported_and_nothing_is_left(large, tmp_path):
 @pytest.mark.parametrize("below", ["member/wal", "member/log", "./member//wal/"])
 def test_a_log_directory_inside_the_member_directory_is_moved_with_it(snapshot, below):
     with Server(paths.OURS, label="restored") as server:
-        restore(paths.OUR_UTL, snapshot["path"], server, "--wal-dir", f"{server.data}/{below}")
+        restore(paths.OUR_UTL, snapshot["path"], server, "--wal-dir", f"{server.data}/{below}", "--bump-revision=0")
         assert [path.name for path in server.data.iterdir()] == ["member"]
         server.flags = ["--wal-dir", os.path.normpath(f"{server.data}/{below}")]
         server.start()

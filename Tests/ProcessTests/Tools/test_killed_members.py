@@ -40,6 +40,11 @@ def restored_state(source, *flags) -> dict:
             return state(client)
 
 
+def raised(before: dict) -> dict:
+    """The state that a restore with the default flags must produce."""
+    return before | {"revision": before["revision"] + 1_000_000_000}
+
+
 @dataclasses.dataclass
 class Killed:
     """A member whose database lacks most of what it has acknowledged, and its last answers."""
@@ -83,15 +88,15 @@ def killed(request):
 
 
 def test_a_restore_has_all_that_the_member_acknowledged(killed):
-    assert restored_state(killed.data) == killed.state
-    assert restored_state(database(killed.data), "--skip-hash-check") == killed.state
+    assert restored_state(killed.data) == raised(killed.state)
+    assert restored_state(database(killed.data), "--skip-hash-check") == raised(killed.state)
 
 
 @pytest.mark.parametrize("killed", ["ours"], indirect=True)
 def test_a_salvage_has_all_that_the_member_acknowledged(killed, tmp_path):
     data = copy(killed.data, tmp_path / "data")
     assert not warnings(utl("snapshot", "salvage", tmp_path / "saved.db", "--data-dir", data))
-    assert restored_state(tmp_path / "saved.db") == killed.state
+    assert restored_state(tmp_path / "saved.db") == raised(killed.state)
 
 
 def test_inspect_diff_status_and_hashkv_show_all_that_the_member_acknowledged(killed, tmp_path):
@@ -112,7 +117,7 @@ def test_a_log_that_is_elsewhere_is_missed_or_named(killed, tmp_path):
     (warning,) = warnings(utl("snapshot", "restore", data, "--data-dir", tmp_path / "restored"))
     assert "no log was found" in warning and "--from-wal-dir" in warning
     assert "no log was found" in report("snapshot", "status", database(data))["warning"]
-    assert restored_state(data, "--from-wal-dir", log) == killed.state
+    assert restored_state(data, "--from-wal-dir", log) == raised(killed.state)
     assert stored(data, "--wal-dir", log) == killed.state["keys"]
 
 
@@ -183,4 +188,4 @@ def test_a_member_that_was_restored_and_has_made_snapshots_is_killed_right_after
             write_randomly(client, random.Random(SEED), 35)
             expected = state(client)
         server.kill()
-        assert restored_state(server.data) == expected
+        assert restored_state(server.data) == raised(expected)

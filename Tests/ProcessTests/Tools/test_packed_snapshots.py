@@ -72,7 +72,7 @@ def test_every_way_of_packing_gives_the_status_of_the_plain_file(source, file):
 def test_a_packed_snapshot_is_restored_with_a_key_file_from_windows(source, file, stopped, tmp_path, program):
     file.write_bytes(source.packed)
     (tmp_path / "key.txt").write_text(source.identity.read_text(), encoding="utf-16", newline="\r\n")
-    restore(program, file, stopped, "--identity", tmp_path / "key.txt")
+    restore(program, file, stopped, "--identity", tmp_path / "key.txt", "--bump-revision=0")
     with contextlib.closing(Client(stopped.start().address)) as client:
         assert hash_of(client) == source.hash
 

@@ -283,7 +283,7 @@ def test_no_random_damage_gives_a_wrong_value(stopped, tmp_path, log):
         backup = utl.save(stopped, tmp_path / "backup.db")
         stopped.stop()
         shutil.rmtree(stopped.data)
-        utl.restore(paths.OUR_UTL, backup, stopped)
+        utl.restore(paths.OUR_UTL, backup, stopped, "--bump-revision=0")
         stopped.start()
     expected = everything(stopped)
     stopped.stop()

@@ -105,7 +105,7 @@ def test_a_snapshot_of_a_full_database_can_be_restored(large, tmp_path):
     fill(large)
     file = utl.save(large, tmp_path / "snapshot", paths.ETCDCTL)
     with Server(paths.OURS) as restored:
-        utl.restore(paths.OUR_UTL, file, restored)
+        utl.restore(paths.OUR_UTL, file, restored, "--bump-revision=0")
         assert state(restored.start()) == state(large)
 
 

@@ -6,6 +6,7 @@ The fixtures are those of the scenario `data` in Tests/Fixtures/make_stored_form
 import contextlib
 import json
 import subprocess
+from unittest import mock
 
 import pytest
 
@@ -74,8 +75,19 @@ def test_a_data_directory_opens_whole(stopped, writer, part):
 @pytest.mark.parametrize("writer", WRITERS)
 def test_a_snapshot_is_restored_whole(stopped, writer):
     expected = unpack(writer, "snapshot", stopped)
-    restore(paths.OUR_UTL, stopped.directory / "snapshot.db", stopped)
+    restore(paths.OUR_UTL, stopped.directory / "snapshot.db", stopped, "--bump-revision=0")
     check_whole(stopped, expected, KEEP_ALARM)
+
+
+@pytest.mark.parametrize("writer", WRITERS)
+def test_a_snapshot_is_restored_by_default_with_its_latest_keys_at_a_raised_revision(stopped, writer):
+    expected = unpack(writer, "snapshot", stopped)
+    restore(paths.OUR_UTL, stopped.directory / "snapshot.db", stopped)
+    stopped.flags = ["--enable-v2", "--heartbeat-interval=10", "--election-timeout=100", KEEP_ALARM]
+    revision, rows = expected["keys"]["revision"] + 1_000_000_000, expected["keys"]["now"]
+    keys = {"revision": revision, "compacted": revision, "hash": mock.ANY, "now": rows, "at the compaction": rows, "events": []}
+    with contextlib.closing(Administrator(stopped.start())) as root:
+        check_content(root, expected | {"keys": keys})
 
 
 @pytest.mark.parametrize("writer", WRITERS_OF_BACKUPS)
@@ -85,7 +97,7 @@ def test_a_backup_is_listed_and_restored_whole(stopped, writer):
     [listed] = json.loads(run(paths.BACKUP, "list", "--to", backups, "-w", "json").stdout)
     assert listed["revision"] == expected["keys"]["revision"]
     run(paths.BACKUP, "fetch", "--to", backups, fetched)
-    restore(paths.OUR_UTL, fetched, stopped)
+    restore(paths.OUR_UTL, fetched, stopped, "--bump-revision=0")
     check_whole(stopped, expected, KEEP_ALARM)
 
 

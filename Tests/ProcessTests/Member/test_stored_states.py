@@ -271,7 +271,7 @@ def test_an_interrupted_restore_stops_the_members_and_can_be_completed_and_undon
         member.spawn()
         assert member.wait_exit() == 1 and "a restore was interrupted" in member.log()
     kept = (members[0].data / ".restore/replacing").read_text()
-    assert f"is kept as {kept}" in folder.admin(members, "restore", "snapshot.db")
+    assert f"is kept as {kept}" in folder.admin(members, "restore", "snapshot.db", "--bump-revision=0")
     check_continues(facts["saved"], *members)
     stop(*members)
     folder.admin(members, "put-back", kept)

@@ -265,8 +265,10 @@ def test_a_lost_file_is_a_gap(fault, client, recorder, folder, copy):
     assert fetched(folder, copy, last) == hash_of(client)
 
 
-@pytest.mark.parametrize("bump", [(), ("--bump-revision", 1000, "--mark-compacted")])
-def test_a_restore_with_the_same_id_begins_another_recording(bump, member, client, folder, copy, tmp_path):
+@pytest.mark.parametrize(("bump", "flags"), [
+    (0, ["--bump-revision=0"]), (1000, ["--bump-revision=1000", "--mark-compacted"]), (1_000_000_000, []),
+], ids=["kept", "raised", "default"])
+def test_a_restore_with_the_same_id_begins_another_recording(bump, flags, member, client, folder, copy, tmp_path):
     for _ in range(20):
         put(client, b"old")
     snapshot = save(member, tmp_path / "snapshot.db")
@@ -278,7 +280,7 @@ def test_a_restore_with_the_same_id_begins_another_recording(bump, member, clien
         recorder.kill()
         member.stop()
         shutil.rmtree(member.data)
-        restore(paths.OUR_UTL, snapshot, member, *bump)
+        restore(paths.OUR_UTL, snapshot, member, *flags)
         other = Client(member.start().address)
         # The last recorded revision is the same in both histories.
         put(other, b"differs", b"second")
@@ -286,6 +288,7 @@ def test_a_restore_with_the_same_id_begins_another_recording(bump, member, clien
         recorder.start().wait_backups()
         newest = put_stored(other, recorder, b"new")
         assert recorder.number("etcd_backup_changes_gaps_total") == 1
+    assert present == last + bump
     assert periods(folder) == [(21, last), (present, newest)]
     assert fetched(folder, copy, newest) == hash_of(other)
     earlier = listed("--to", folder, "--periods")[0]["recording"]

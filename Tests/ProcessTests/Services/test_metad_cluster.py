@@ -211,8 +211,7 @@ def test_before_the_first_load_it_answers_503(etcd, relay, instances):
     until(lambda: metad.get(ONE, "/self/node/name").value == "first", "the load")
 
 
-@prefixes
-def test_a_restore_takes_the_version_back_and_wakes_the_polls(etcd, instances, tmp_path, prefix):
+def check_restore_wakes_the_polls(etcd, instances, tmp_path, prefix, flags, bump):
     saved = map_node(etcd, prefix)
     (tmp_path / "snapshot").write_bytes(b"".join(part.blob for part in etcd.client.snapshot()))
     metad = instances(etcd.endpoint, prefix=prefix).loaded()
@@ -222,14 +221,25 @@ def test_a_restore_takes_the_version_back_and_wakes_the_polls(etcd, instances, t
     shutil.rmtree(etcd.data)
     subprocess.run([
         paths.OUR_UTL if etcd.binary == paths.OURS else paths.ETCDUTL, "snapshot", "restore", tmp_path / "snapshot", "--data-dir", etcd.data,
-        "--name", etcd.name, "--initial-cluster", etcd.initial_cluster, "--initial-advertise-peer-urls", etcd.peer_url,
+        "--name", etcd.name, "--initial-cluster", etcd.initial_cluster, "--initial-advertise-peer-urls", etcd.peer_url, *flags,
     ], check=True, capture_output=True, timeout=PATIENCE)
     etcd.start()
     for answer in (poll.answer(), metad.get(ONE, f"/self/node/name?wait=true&prev_version={lost}")):
-        assert (answer.value, answer.version) == ("first", saved)
+        assert (answer.value, answer.version) == ("first", saved + bump)
     while metad.write("PUT", "/v1/data/other", "x") <= lost:
         pass
     assert metad.get(ONE, f"/self/node/name?wait=true&prev_version={lost}").value == "first"
+
+
+@prefixes
+def test_a_restore_takes_the_version_back_and_wakes_the_polls(etcd, instances, tmp_path, prefix):
+    check_restore_wakes_the_polls(etcd, instances, tmp_path, prefix, ["--bump-revision=0"] if etcd.binary == paths.OURS else [], bump=0)
+
+
+@prefixes
+def test_a_restore_raises_the_version_by_default_and_wakes_the_polls(clusters, instances, tmp_path, prefix):
+    etcd = clusters("ours", heartbeat=20, election=200).members[0]
+    check_restore_wakes_the_polls(etcd, instances, tmp_path, prefix, [], bump=1_000_000_000)
 
 
 @pytest.mark.parametrize("kind", KINDS)

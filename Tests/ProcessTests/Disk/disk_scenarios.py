@@ -231,6 +231,7 @@ class Restore(Scenario):
         trial.command(
             paths.OUR_UTL, "snapshot", "restore", self.snapshot, "--data-dir", self.member.data, *self.member.founding_flags(),
             "--initial-advertise-peer-urls", self.member.peer_url, done="not empty")
+        trial.record.revision += 1_000_000_000
         trial.start()
 
 
@@ -239,7 +240,7 @@ class Save(Restore):
 
     def prepare(self, trial):
         super().prepare(trial)
-        restore(paths.OUR_UTL, self.snapshot, self.other)
+        restore(paths.OUR_UTL, self.snapshot, self.other, "--bump-revision=0")
         self.other.start()
         (self.disk / "saved.db").write_bytes(b"earlier")
 
@@ -249,7 +250,7 @@ class Save(Restore):
         trial.command(
             paths.ETCDCTL, "--endpoints", self.other.endpoint, f"--dial-timeout={PATIENCE}s", "snapshot", "save", file,
             between=lambda: file.read_bytes() == b"earlier" or trial.record.compare_snapshot(file))
-        restore(paths.OUR_UTL, file, self.member)
+        restore(paths.OUR_UTL, file, self.member, "--bump-revision=0")
         trial.start()
 
 
@@ -273,7 +274,7 @@ class Backup(Save):
         self.check_backups()
         assert set(self.backups()) - set(before), "exit status 0, and no new backup"
         run(paths.BACKUP, "fetch", "--to", self.disk / "backups", self.folder / "fetched.db")
-        restore(paths.OUR_UTL, self.folder / "fetched.db", self.member)
+        restore(paths.OUR_UTL, self.folder / "fetched.db", self.member, "--bump-revision=0")
         trial.start()
 
 

@@ -54,6 +54,8 @@ class Record:
             rows[row.key] = row
             if place[17:] == b"t":
                 del rows[row.key]
+        # A restore that raises the revision writes a row without a key.
+        rows.pop(b"", None)
         self.compare(path.name, revision, rows.values())
 
 
@@ -153,8 +155,9 @@ class Trial:
         """The comparison makes a repeated request take effect only once. `padding` bytes reach only the log."""
         dice = random.Random(self.record.revision)
         changes = {b"key/%d" % key: dice.randbytes(size) for key in puts} | {b"key/%d" % key: None for key in deletes} | {b"writes": b""}
+        _, _, version, _ = self.record.rows.get(b"writes", (0, 0, 0, ""))
         answer = self.call(
-            "Txn", compare=[ops.compare("VERSION", "EQUAL", b"writes", self.record.revision - 1)],
+            "Txn", compare=[ops.compare("VERSION", "EQUAL", b"writes", version)],
             success=[ops.delete(key) if value is None else ops.put(key, value) for key, value in changes.items()],
             failure=[ops.get(b"p" * (padding + 1))])
         self.record.note(changes)

@@ -128,7 +128,7 @@ class Restore(Operation):
         if not (backup := complete.check_backup(world, is_current=False)):
             return
         self.copies.backups.append(backup)
-        flags = self.dice.choice([[], ["--bump-revision=1000000"]])
+        flags = self.dice.choice([[], ["--bump-revision=0"], ["--bump-revision=1000000"]])
         serving.check_exits(world)
         before, owners = world.record, {machine: entry.ID for machine, entry in world.look().items() if machine.is_healthy}
         before.is_closed = True

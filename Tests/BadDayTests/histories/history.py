@@ -157,7 +157,8 @@ class History(contextlib.ExitStack):
         if source in self.volumes:
             subprocess.run(["cp", "-a", "--sparse=always", source, self.member.data], check=True)
         elif source:
-            bump = self.dice.choice([[], [], ["--bump-revision=5", "--mark-compacted"]])
+            same_revision = [] if self.is_official else ["--bump-revision=0"]
+            bump = self.dice.choice([[], same_revision, ["--bump-revision=5", "--mark-compacted"]])
             restore(paths.ETCDUTL if self.is_official else paths.OUR_UTL, source, self.member, *bump)
         self.start_member(since)
         states = [self.record.last]

@@ -138,6 +138,12 @@ def test_a_comment_after_a_value_is_refused(tmp_path, name, value, reader):
     assert [path.name for path in tmp_path.iterdir()] == ["settings"]
 
 
+@pytest.mark.parametrize("name", ["JOIN_USER", "ROOT_PASSWORD"])
+def test_a_password_may_have_a_number_sign(stopped, name):
+    stopped.environment = {f"ETCD_{name}": "root:secret #1"}
+    assert "secret #1" not in stopped.start().log()
+
+
 @pytest.mark.parametrize("is_quoted", [False, True])
 def test_a_data_directory_may_have_a_number_sign_if_it_is_quoted_or_exists(tmp_path, is_quoted):
     data = tmp_path / "data # one"

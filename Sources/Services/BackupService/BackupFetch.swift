@@ -38,8 +38,8 @@ final class BackupFetch {
     }
 
     /// Never empty. See `RestorePoint.all`.
-    func choose() throws(BackupFailure) -> [RestorePoint] {
-        var catalogue = try storage.catalogue()
+    private func choose(without undone: Set<ClusterID>) throws(BackupFailure) -> [RestorePoint] {
+        var catalogue = try storage.catalogue().without(undone)
         catalogue.damaged = Set(damaged.keys)
         for index in catalogue.files.indices where !damaged.isEmpty && damaged[catalogue.files[index].name] != nil {
             catalogue.files[index].isWhole = false
@@ -50,17 +50,39 @@ final class BackupFetch {
     }
 
     /// `scratch` is a directory for files that go with this process.
-    func fill(_ copy: BackupCopy, from first: [RestorePoint], scratch: String) throws(BackupFailure) -> Made {
+    func fill(_ copy: BackupCopy, scratch: String) throws(BackupFailure) -> Made {
+        let catalogue: Catalogue = try storage.catalogue()
+        let undone: Set<ClusterID> = undoneRestores(in: catalogue, scratch)
+        let first: [RestorePoint] = try choose(without: undone)
         let wantsNewest: Bool = first[0].moment.map { $0.seconds >= choice.now } ?? choice.moment.isEmpty
         if wantsNewest, recording.isEmpty {
-            try EmptyStartCheck(catalogue: try storage.catalogue(), choice: choice, reader: reader, scratch: scratch).run(for: first[0])
+            try EmptyStartCheck(catalogue: catalogue.without(undone), choice: choice, reader: reader, scratch: scratch).run(for: first[0])
         }
         for attempt in 0..<Self.attemptsMax {
-            guard var made = try fill(copy, fromBestOf: attempt == 0 ? first : try choose(), scratch) else { continue }
+            guard var made = try fill(copy, fromBestOf: attempt == 0 ? first : try choose(without: undone), scratch) else { continue }
             made.warnings += damaged.values.ordered().map { "\($0); the copy was made without it" }
             return made
         }
         throw BackupFailure(.storage, "too many files in \(storage.place) are damaged or gone; see etcd-backup list --verify")
+    }
+
+    /// The clusters that a restore has made, and that `put-back` had replaced by the requested time. Unlike beside a staging copy, the original
+    /// cluster wrote nothing meanwhile, and continues in a new data directory.
+    private func undoneRestores(in catalogue: Catalogue, _ scratch: String) -> Set<ClusterID> {
+        guard choice.cluster.isEmpty, recording.isEmpty, Backup(name: choice.moment, bytes: 0) == nil,
+            let end = choice.moment.isEmpty ? choice.now : (try? choice.parsedMoment())?.seconds, let newest = catalogue.backups.newest(at: end)
+        else { return [] }
+        let own: Catalogue = catalogue.of(newest.cluster)
+        return Set(catalogue.backups.map(\.cluster)).subtracting([newest.cluster]).filter { cluster in
+            let other: Catalogue = catalogue.of(cluster)
+            let times: [Int64] = other.backups.map(\.seconds) + other.files.map { $0.until / 1000 }
+            guard let first = other.backups.first, let last = times.max(), let before = own.backups.newest(at: first.seconds),
+                let after = own.backups.first(where: { $0.seconds > first.seconds }), last <= after.seconds, after.seconds <= end,
+                !own.files.contains(where: { $0.until / 1000 > first.seconds && $0.until / 1000 < last }),
+                let origin = reader.outline(of: before, scratch: scratch)?.origin, let later = reader.outline(of: after, scratch: scratch)?.origin
+            else { return false }
+            return origin != later && reader.outline(of: first, scratch: scratch).map(HistoryCheck.wasRestored) == true
+        }
     }
 
     /// Several points are no ambiguity if they have the same keys, as those of two recorders have. Nil if the choice has to be made again.

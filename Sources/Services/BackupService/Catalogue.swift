@@ -15,6 +15,10 @@ struct Catalogue: Equatable {
 
     func of(_ cluster: ClusterID) -> Catalogue { of(anyOf: [cluster]) }
 
+    func without(_ clusters: Set<ClusterID>) -> Catalogue {
+        clusters.isEmpty ? self : of(anyOf: Array(Set(backups.map(\.cluster)).subtracting(clusters)))
+    }
+
     func of(anyOf clusters: [ClusterID]) -> Catalogue {
         Catalogue(
             backups: backups.filter { clusters.contains($0.cluster) }, files: files.filter { clusters.contains($0.cluster) },

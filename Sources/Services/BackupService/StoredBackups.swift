@@ -57,12 +57,11 @@ enum StoredBackups {
             let path = input.arguments[0]
             let (moment, doubts) = try moment(flags, file: path, settings)
             let fetch = try BackupFetch(flags, at: moment, storage)
-            let point = try fetch.choose()
             let made: BackupFetch.Made
             let bytes: Int
             switch place {
-            case .file(let file): (made, bytes) = try save(point, fetch, as: file)
-            case .pipe(let pipe): (made, bytes) = try send(point, fetch, to: pipe, through: settings.workDirectory)
+            case .file(let file): (made, bytes) = try save(fetch, as: file)
+            case .pipe(let pipe): (made, bytes) = try send(fetch, to: pipe, through: settings.workDirectory)
             }
             let notes = made.notes.map { $0 + "\n" }.joined()
             if place.isStandardOutput {
@@ -91,11 +90,11 @@ enum StoredBackups {
 
     private typealias Made = (BackupFetch.Made, bytes: Int)
 
-    private static func save(_ point: [RestorePoint], _ fetch: BackupFetch, as path: String) throws(BackupFailure) -> Made {
+    private static func save(_ fetch: BackupFetch, as path: String) throws(BackupFailure) -> Made {
         let part: PartFile
         do throws(OutputFailure) { part = try PartFile(for: path) } catch { throw BackupFailure(.storage, error.description) }
         let copy = try BackupFailure.reporting { () throws(FileError) in try BackupCopy(part.path) }
-        let made = try fetch.fill(copy, from: point, scratch: Files.directory(of: path))
+        let made = try fetch.fill(copy, scratch: Files.directory(of: path))
         return try BackupFailure.reporting { () throws(FileError) in
             try part.publish()
             return (made, try copy.file.size())
@@ -103,11 +102,9 @@ enum StoredBackups {
     }
 
     /// Nothing is sent before all of it was checked. So there is a copy for a while.
-    private static func send(_ point: [RestorePoint], _ fetch: BackupFetch, to pipe: OutputPipe, through directory: String) throws(BackupFailure)
-        -> Made
-    {
+    private static func send(_ fetch: BackupFetch, to pipe: OutputPipe, through directory: String) throws(BackupFailure) -> Made {
         let copy = try BackupCopy.unnamed(in: directory)
-        let made = try fetch.fill(copy, from: point, scratch: directory)
+        let made = try fetch.fill(copy, scratch: directory)
         return try BackupFailure.reporting { () throws(FileError) in
             try copy.file.readPieces { piece throws(FileError) in try pipe.append(piece) }
             try pipe.finish()

@@ -14,11 +14,13 @@ from etcdtest.rpc import Client
 from etcdtest.server import Server
 from etcdtest.utl import hash_of, restore, save
 from etcdtest.waiting import until
+from test_admin import Admin, kept_name
 from test_backup import listed, run
 from test_backup_continuous import copy, fetched, folder, identity, next_second, periods, put, put_stored, recorder, refusal  # noqa: F401
 
 # ruff: noqa: F811
 TIGHT = ("--keep-hourly", 1, "--keep-daily", 0, "--keep-weekly", 0, "--keep-changes", "1s")
+KEEP_ALL = ("--keep-hourly", 0, "--keep-daily", 0, "--keep-weekly", 0)
 FIXTURES = paths.ROOT / "Tests/Fixtures"
 
 
@@ -78,6 +80,75 @@ def test_the_last_backup_before_a_loss_stays(loss, member, client, folder, copy,
         service.start()
         [began] = until(lambda: service.metric("etcd_backup_history_break_timestamp_seconds"), service.log_tail).values()
         assert 0 <= time.time() - began < 3600
+
+
+@pytest.mark.parametrize("keys", [[b"a", b"b", b"c", b"d"] * 3, [b"key0"] * 12, [b"heartbeat"] * 6 + [None] + [b"late"] * 2])
+def test_an_emptied_cluster_is_refused_after_it_has_compacted_the_old_revision(keys, member, client, folder, copy):
+    for number in (3, 2, 1, 0):
+        put(client, b"key%d" % number)
+    once(member, folder)
+    other = come_back(member)
+    for key in keys:
+        put(other, key) if key else other.call("DeleteRange", key=b"heartbeat")
+    other.call("Compact", revision=other.call("Status").header.revision, physical=True)
+    once(member, folder)
+    assert "began without the earlier data" in run("fetch", "--to", folder, copy, code=1).stderr
+
+
+def test_a_large_deletion_is_fetched_after_a_compaction(member, client, folder, copy):
+    for number in range(4):
+        put(client, b"key%d" % number)
+    once(member, folder)
+    client.call("DeleteRange", key=b"key", range_end=b"kez")
+    client.call("Compact", revision=put(client, b"other"), physical=True)
+    assert "a new history begins" in once(member, folder)
+    run("fetch", "--to", folder, copy)
+
+
+@pytest.mark.parametrize("has_earlier_backup", [True, False])
+def test_the_newest_backup_is_fetched_after_a_restore_was_undone(has_earlier_backup, clusters, folder, copy, tmp_path):
+    cluster = clusters("ours")
+    member, admin = cluster.any(), Admin(cluster, tmp_path)
+    for key in (b"a", b"b", b"c"):
+        member.put(key, b"saved")
+    saved = admin.save(member)
+    for key in (b"a", b"b", b"c"):
+        member.put(key, b"later")
+    if has_earlier_backup:
+        once(member, folder, *KEEP_ALL)
+    kept = kept_name(admin("restore", saved))
+    admin.restart(member)
+    once(member, folder, *KEEP_ALL)
+    admin("put-back", kept)
+    admin.restart(member)
+    revision = member.put(b"new", b"v").header.revision
+    member.call("Compact", revision=revision, physical=True)
+    once(member, folder, *KEEP_ALL)
+    assert f"revision {revision}," in run("fetch", "--to", folder, copy).stdout
+    assert len(listed("--to", folder)) == 2 + has_earlier_backup
+
+
+def test_a_copy_between_two_backups_of_the_original_is_no_undone_restore(member, client, folder, copy, tmp_path):
+    put(client, b"key")
+    once(member, folder, *KEEP_ALL)
+    with Server(paths.OURS) as staging:
+        restore(paths.OUR_UTL, save(member, tmp_path / "snapshot.db"), staging)
+        once(staging.start(), folder, *KEEP_ALL)
+    once(member, folder, *KEEP_ALL)
+    assert "select a cluster with --cluster" in run("fetch", "--to", folder, copy, code=1).stderr
+
+
+def test_an_upstream_member_that_was_reverted_to_a_disk_image_has_not_begun_empty(folder, copy, tmp_path):
+    with Server(paths.REFERENCE) as upstream:
+        for key in (b"a", b"b", b"c"):
+            put(Client(upstream.start().address), key)
+            upstream.stop()
+            if key == b"b":
+                shutil.copytree(upstream.data, tmp_path / "image")
+        once(upstream.start(), folder)
+        come_back(upstream, tmp_path / "image")
+        once(upstream, folder)
+    assert "revision 3," in run("fetch", "--to", folder, copy).stdout
 
 
 def test_an_encrypted_backup_is_compared_without_its_key(member, client, folder, identity):

@@ -35,6 +35,7 @@ enum HistoryCheck {
         guard new.revision >= last.revision else { return "the revision went back from \(last.revision) to \(new.revision)" }
         guard let earlier else { return nil }
         if let found = new.keys[last.revision], earlier.keys[last.revision]?.agrees(with: found) != true { return otherKeys(at: last.revision) }
+        if new.hasOldKey(unknownTo: earlier) { return otherKeys(at: last.revision) }
         if new.users / 2 < earlier.users / 2 { return "users and roles are back in an earlier state" }
         return hasNewLog(new, since: last.revision, idleEntries: saturatingDifference(earlier.appliedIndex, last.revision)) ? newLog : nil
     }

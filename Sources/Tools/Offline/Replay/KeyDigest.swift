@@ -2,7 +2,7 @@ import EtcdBase
 import EtcdWire
 
 /// A checksum of all keys that exist at one revision. Unlike HashKV it does not depend on compactions, and it follows changes one by one. So a
-/// snapshot, a recording and a cluster can be compared. Memory: about 40 bytes for each key.
+/// snapshot, a recording and a cluster can be compared. Memory: about 50 bytes for each key.
 package struct KeyDigest {
     package struct Sum: Equatable, Sendable {
         /// Of the keys with their revisions, versions, leases and the lengths of their values.
@@ -33,11 +33,23 @@ package struct KeyDigest {
         }
     }
 
+    /// A key from its creation to its deletion. Valid only within this process.
+    package struct Creation: Hashable, Sendable {
+        package let revision: Int64
+        fileprivate let place: Int
+    }
+
+    package struct LastChange: Equatable, Sendable {
+        let revision: Int64
+        let checksum: UInt32
+    }
+
     fileprivate struct Row {
         var withoutValues: UInt32
         var withValues: UInt32
         var isLasting: Bool
         var createRevision: Int64
+        var modRevision: Int64
     }
 
     package private(set) var sum = Sum()
@@ -49,6 +61,13 @@ package struct KeyDigest {
 
     /// When the oldest key without a lease was created.
     var oldestLastingRevision: Int64? { rows.values.lazy.filter(\.isLasting).map(\.createRevision).min() }
+
+    /// The keys that were created first.
+    func oldest(_ count: Int) -> [Creation: LastChange] {
+        let all: [Creation] = rows.map { Creation(revision: $0.value.createRevision, place: $0.key) }
+        let first: ArraySlice<Creation> = all.sorted { ($0.revision, $0.place) < ($1.revision, $1.place) }.prefix(count)
+        return first.reduce(into: [:]) { $0[$1] = rows[$1.place].map { LastChange(revision: $0.modRevision, checksum: $0.withValues) } }
+    }
 
     package mutating func apply(_ change: Mvccpb.KeyValue, isDeletion: Bool) {
         let encoded = change.encoded()
@@ -73,7 +92,8 @@ package struct KeyDigest {
         let shape = CRC32C.checksum(continuing: CRC32C.checksum(key), numbers.rawSpan)
         let whole = CRC32C.checksum(continuing: shape, row.subscripted(view.value))
         let made = Row(
-            withoutValues: Self.mixed(shape), withValues: Self.mixed(whole), isLasting: view.lease == 0, createRevision: view.createRevision)
+            withoutValues: Self.mixed(shape), withValues: Self.mixed(whole), isLasting: view.lease == 0, createRevision: view.createRevision,
+            modRevision: view.modRevision)
         rows[place] = made
         sum.add(made, times: 1)
     }

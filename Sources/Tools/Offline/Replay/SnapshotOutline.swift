@@ -19,6 +19,31 @@ package struct SnapshotOutline: Sendable {
     package var hasDescent: Bool = false
     /// The number of the data directory that it was taken from (`BoltOrigin`); nil if it does not say.
     package var origin: UInt64?
+    package private(set) var memberCount: Int = 0
+    /// A sample that compactions do not change. Empty if it is unknown.
+    package private(set) var oldestKeys: [KeyDigest.Creation: KeyDigest.LastChange] = [:]
+
+    private static let oldestKeysMax: Int = 1000
+
+    /// Whether it has more than half of the oldest keys of `other`. A few are no evidence, because an application may write them again in the same way.
+    /// If `other` was restored, its changes after `restoredAt` are ignored, and this snapshot may have later changes.
+    package func keepsMostKeys(of other: SnapshotOutline, restoredAt: Int64? = nil) -> Bool {
+        // A restore that has not raised the revision may give no useful bound.
+        let bound: Int64 = restoredAt.flatMap { bound in other.oldestKeys.keys.contains { $0.revision <= bound } ? bound : nil } ?? .max
+        let wanted: [KeyDigest.Creation: KeyDigest.LastChange] = other.oldestKeys.filter { $0.key.revision <= bound }
+        let kept: Int = wanted.count { key, theirs in
+            guard let own = oldestKeys[key] else { return false }
+            return own == theirs || restoredAt != nil && (theirs.revision > bound || own.revision > theirs.revision)
+        }
+        return kept * 2 > wanted.count
+    }
+
+    /// Whether a key that this snapshot says existed at the revision of `earlier` is missing there.
+    package func hasOldKey(unknownTo earlier: SnapshotOutline) -> Bool {
+        guard let newest = earlier.oldestKeys.keys.map(\.revision).max() else { return false }
+        let covered: Int64 = earlier.oldestKeys.count < Self.oldestKeysMax ? earlier.revision : newest - 1
+        return oldestKeys.keys.contains { $0.revision <= covered && earlier.oldestKeys[$0] == nil }
+    }
 
     /// For the header of an encrypted backup. It tells nothing of values.
     package var label: [String] {
@@ -57,6 +82,7 @@ package struct SnapshotOutline: Sendable {
             let index = Int64(clamping: BoltReader.number(meta[MetaKey.consistentIndex.bytes]))
             self.init(revision: revision, appliedIndex: index, users: try reader.users(), keys: keys)
             oldestLastingRevision = digest.oldestLastingRevision ?? 0
+            (oldestKeys, memberCount) = (digest.oldest(Self.oldestKeysMax), try reader.entries(of: .members).count)
             var note: ByteBuffer = ByteBuffer()
             try FileDescriptor(snapshot).read(BoltDescent.byteCount, at: BoltDescent.offset, into: &note)
             hasDescent = BoltDescent.descent(in: note.span) != nil

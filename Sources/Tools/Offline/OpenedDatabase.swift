@@ -17,6 +17,7 @@ package final class OpenedDatabase {
 
     private let scratch: String?
     private var isLogRead = false
+    private var isCopyAtFault: Bool = false
     private var replayed: TemporaryCopy?
 
     /// `scratch`: the first place to try for copies. `timeout`: how long to wait for a member that is still stopping. What is wrong with the content
@@ -51,7 +52,9 @@ package final class OpenedDatabase {
     package func naming(_ message: String) -> String { file.naming(replayed?.naming(files.path, in: message) ?? message) }
 
     /// For a reader that is better served by the stored data than by none.
-    func goOnWithoutLog(after error: ToolError) { findings = LogFindings(lack: "\(error). The database is taken as it is, without its last changes") }
+    func goOnWithoutLog(after error: ToolError) {
+        findings = LogFindings(lack: "\(error). The database is taken as it is, without its last changes", failure: (error, isCopyAtFault))
+    }
 
     private func applyLog(workingIn work: String?) throws(ToolError) {
         guard case .success(let database) = stored else {
@@ -67,6 +70,7 @@ package final class OpenedDatabase {
         guard tail.isNeeded else { return }
         let folder = TemporaryCopy.folder(preferring: scratch)
         do { replayed = try tail.apply(to: file.path, isLMDB: database.isLMDB, in: folder, workingIn: work ?? folder) } catch {
+            isCopyAtFault = error is FileError || (error as? BackendError).map { $0.damage == nil } == true
             let advice = folder == scratch ? "" : "; TMPDIR names another place, which needs space for twice the size of the database"
             let reason = (error as? BackendError)?.damage.map { "the database is damaged: \($0)" } ?? "\(error)\(advice)"
             throw ToolError(naming("the database of \(files.path) is behind its log, which cannot be applied to a copy: \(reason)"))
@@ -85,6 +89,8 @@ package struct LogFindings {
     package internal(set) var doubt: String?
     /// Why the data may be older than what the member has acknowledged.
     package internal(set) var lack: String?
+    /// Why the log was not applied, and whether the cause lies in the temporary copy instead of the member's files.
+    var failure: (error: ToolError, isOfCopy: Bool)?
 
     /// Prints to standard error. `withLack`: false for a caller that decides about it.
     package func tell(withLack: Bool = true) {

@@ -436,6 +436,8 @@ def test_a_member_whose_alarm_is_only_in_the_logs_is_not_the_newest(clusters):
     found = report("inspect", "newest", corrupt.data, *(member.data for member in cluster.members if member is not corrupt))
     assert found["newest"] != str(corrupt.data)
     assert any("the alarm CORRUPT" in warning for warning in found["warnings"])
+    done = utl("inspect", "newest", *(member.data for member in cluster.members), code=1, env={"TMPDIR": str(corrupt.data / "missing")})
+    assert "TMPDIR" in done.stderr and not done.stdout
 
 
 @pytest.mark.parametrize("kind", KINDS)

@@ -38,7 +38,14 @@ package struct Survivor {
         origin = (try? Files.read(folder + "/origin", bytesMax: 256)).flatMap { Origin(text: $0.string) }
         var kept: StoredFiles = files
         kept.takesUncommitted = !isGo
-        do { try read(StoredKeys(kept, identityPath: nil)) } catch { obstacle = error.description }
+        var findings: LogFindings = LogFindings()
+        do {
+            let keys: StoredKeys = try StoredKeys(kept, identityPath: nil)
+            (findings, obstacle) = (keys.findings, keys.findings.failure?.error.description)
+            try read(keys)
+        } catch { obstacle = error.description }
+        // The log may hold an alarm or a removal, of this member or of another one.
+        if let failure = findings.failure, failure.isOfCopy { throw failure.error }
         if let damage = log.damage {
             obstacle = "its log is damaged: \(damage)"
         } else if max(log.state.commit, appliedIndex) > log.lastIndex {

@@ -68,6 +68,13 @@ def test_a_range_end_that_is_a_flag_or_its_value_needs_a_confirmation(shared, wo
     assert (status, errors) == (0, "")
 
 
+@pytest.mark.parametrize("words", [["--prev-kv", "false"], ["prefix"], ["--prev-kv", "true"]])
+def test_a_range_start_that_is_a_flag_or_its_value_needs_a_confirmation(shared, words):
+    shared.client.call("Put", key=b"u/stray", value=b"v")
+    status, _, errors = run(shared.address, "del", *words, "v/key")
+    assert (status, value(shared, b"u/stray")) == (128, b"v") and "the first argument" in errors
+
+
 def test_the_deletion_of_a_range_is_announced_and_can_be_interrupted(shared):
     shared.client.call("Put", key=b"/ranged/b", value=b"v")
     words = ("del", "/ranged/a", "/ranged/c")

@@ -53,7 +53,7 @@ enum DelCommand {
     /// A stray space makes a range of one key. The warning and the delay are those of etcd 3.6.
     private static func confirmRange(from key: String, to end: String) throws(ExitError) {
         let range: String = "between \(GoText.quote(ByteText.bytes(key))) and \(GoText.quote(ByteText.bytes(end)))"
-        if let mistake = mistake(in: end, after: key) {
+        if let mistake = mistake(in: end, "second", beside: key) ?? mistake(in: key, "first", beside: end) {
             throw .arguments("this would delete all keys \(range), but \(mistake). To delete that range, add --range. Nothing was deleted.")
         }
         Terminal.error(
@@ -63,20 +63,20 @@ enum DelCommand {
         while Clock.now < limit { waker.park(until: limit) }
     }
 
-    /// Why the second argument is evidently not the end of a range.
-    private static func mistake(in end: String, after key: String) -> String? {
+    /// Why an argument is evidently not a bound of a range.
+    private static func mistake(in argument: String, _ position: String, beside other: String) -> String? {
         // Word processors and web pages replace hyphens by these dashes.
         let dashes: String = "-\u{2010}\u{2011}\u{2012}\u{2013}\u{2014}\u{2015}\u{2212}"
-        let word: String = end.withoutOuterWhitespace.lowercased()
+        let word: String = argument.withoutOuterWhitespace.lowercased()
         if ["true", "false"].contains(word.trimmingPrefix("=")) {
-            return "the second argument looks like the value of a flag, which is written as in --prev-kv=false"
+            return "the \(position) argument looks like the value of a flag, which is written as in --prev-kv=false"
         }
         let name: String = String(word.drop(while: dashes.contains).prefix { $0 != "=" }).replacing("_", with: "-")
-        if flags.contains(where: { $0.name == name }) { return "the second argument looks like the flag --\(name)" }
-        guard word.first != key.lowercased().first else { return nil }
-        if word.first.map(dashes.contains) == true, name.first?.isLetter == true { return "the second argument looks like a mistyped flag" }
+        if flags.contains(where: { $0.name == name }) { return "the \(position) argument looks like the flag --\(name)" }
+        guard word.first != other.lowercased().first else { return nil }
+        if word.first.map(dashes.contains) == true, name.first?.isLetter == true { return "the \(position) argument looks like a mistyped flag" }
         guard case .tcp = Endpoint(word).place else { return nil }
-        return "the second argument looks like an address; --endpoints takes a list without spaces"
+        return "the \(position) argument looks like an address; --endpoints takes a list without spaces"
     }
 
     static func simple(_ response: Etcdserverpb.DeleteRangeResponse, _ output: Output) -> [UInt8] {

@@ -23,7 +23,7 @@ enum BackupCommand {
             CommandFlag("wal-dir", nil, .string, "", "directory of the member's log, if it is not in --data-dir"),
             CommandFlag("backup-dir", nil, .string, "", "data directory to create; required", isRequired: true),
             CommandFlag("backup-wal-dir", nil, .string, "", "separate directory for the copy's log, instead of --backup-dir"),
-            CommandFlag("with-v3", nil, .bool, "true", "also copy the v3 keys"),
+            CommandFlag("with-v3", nil, .bool, "true", "also copy the v3 keys; their revision is raised as in a restore, unless this flag is given"),
         ]
     ) { input in
         ToolError.reporting { () throws(ToolError) in
@@ -31,7 +31,7 @@ enum BackupCommand {
             let flags = input.flags
             try DataBackup(
                 directory: flags.text("data-dir"), log: flags.text("wal-dir"), target: flags.text("backup-dir"),
-                targetLog: flags.text("backup-wal-dir"), hasV3Keys: flags.bool("with-v3")
+                targetLog: flags.text("backup-wal-dir"), withV3: flags.isSet("with-v3") ? flags.bool("with-v3") : nil
             ).run()
         }
     }

@@ -4,6 +4,7 @@ import DataFiles
 import EtcdBase
 import EtcdPlatform
 import Offline
+import Restoration
 import StateMachine
 import Storage
 import StoreV2
@@ -20,10 +21,12 @@ package struct DataBackup {
     var target: String
     var targetLog: String
     private var hasV3Keys: Bool
+    private var raisesRevision: Bool
 
-    package init(directory: String, log: String, target: String, targetLog: String, hasV3Keys: Bool) {
+    /// `withV3`: the value of that flag. Without the flag, the copy has the v3 keys, and its revision is raised as in a restore.
+    package init(directory: String, log: String, target: String, targetLog: String, withV3: Bool?) {
         (self.directory, self.log, self.target, self.targetLog) = (directory, log, target, targetLog)
-        self.hasV3Keys = hasV3Keys
+        (hasV3Keys, raisesRevision) = (withV3 ?? true, withV3 == nil)
     }
 
     /// A running member has written something that makes the copy inconsistent.
@@ -65,9 +68,10 @@ package struct DataBackup {
         guard source.database == nil else { throw ToolError("the member on \(directory) changed its database during each attempt; \(advice)") }
         // Kubespray runs this command on a busy upstream member before it replaces that member, and saves a snapshot too.
         var withoutV3: DataBackup = self
-        withoutV3.hasV3Keys = false
+        (withoutV3.hasV3Keys, withoutV3.raisesRevision) = (false, false)
         try withoutV3.copy(source)
-        StandardStreams.errorLine("Warning: the copy has no v3 keys, because the running upstream member changes its database all the time; \(advice)")
+        StandardStreams.errorLine(
+            "Warning: the copy has no v3 keys, because the running upstream member changes its database all the time; \(advice)")
     }
 
     private func copy(_ source: MemberFiles) throws {
@@ -104,11 +108,31 @@ package struct DataBackup {
             entries.append(Entry(term: max(applied.term, entries.last?.term ?? base.term), index: next, kind: .normal, data: Bytes()))
         }
         let term: Term = max(recovered.log.state.term, entries.last?.term ?? base.term)
-        let state = HardState(term: term, vote: .zero, commit: max(recovered.log.state.commit, applied.index))
+        var state: HardState = HardState(term: term, vote: .zero, commit: max(recovered.log.state.commit, applied.index))
+        if raisesRevision {
+            state.commit = entries.last?.index ?? state.commit
+            try raiseRevision(after: FoundLog(snapshot: snapshot, entries: entries, state: state, memberID: place.id, clusterID: .zero), place, base)
+        }
         var wal = try WALWriter.create(
             targetLog.isEmpty ? building + "/wal" : targetLog,
             metadata: WALMetadata(memberID: MemberID(Entropy.number()), clusterID: ClusterID(Entropy.number())), entries: entries, state: state)
         try wal.save(snapshot.record)
+    }
+
+    /// The log is applied first, because its transactions compare the original revisions.
+    private func raiseRevision(after log: FoundLog, _ place: ClusterMember, _ base: WALSnapshot) throws {
+        let engine: Engine = try imported(building + "/snap/db", growingBy: log.entries.reduce(0) { $0 + $1.data.count })
+        do {
+            var replay: LogReplay = try LogReplay(log, engine: engine, hashSeed: Entropy.number())
+            try replay.run(takesUncommitted: true)
+        }
+        var backend: Backend = try Backend(engine)
+        _ = try SnapshotRestore.raiseRevision(of: &backend)
+        if let batch = backend.seal() {
+            try backend.makeWriter().commit(batch)
+            backend.committed(batch.id)
+        }
+        try writeDatabase(&backend, place, base)
     }
 
     /// An entry without data changes nothing, and keeps the place of the others.
@@ -126,10 +150,14 @@ package struct DataBackup {
         guard hasV3Keys else { return .inMemory() }
         let bolt: String = building + "/import-source"
         try copyBetweenCommits("\(source.snap)/db", to: bolt)
-        let mapBytes = Engine.mapBytes(forFileOf: try FileDescriptor(bolt).size())
+        return try Backend(imported(bolt, growingBy: 0))
+    }
+
+    private func imported(_ bolt: String, growingBy bytes: Int) throws -> Engine {
+        let mapBytes = Engine.mapBytes(forFileOf: try FileDescriptor(bolt).size() + bytes)
         var work = try BoltImport(bolt, to: building + "/import", mapBytes: mapBytes, isGoMembers: true)
         while try work.step() == .more {}
-        return try Backend.open(path: building + "/import", mapBytes: mapBytes)
+        return try Engine.open(imported: building + "/import", mapBytes: mapBytes)
     }
 
     /// Each commit of bbolt ends with one of the first two pages. Until then it writes only to pages that the last commit does not use.
@@ -176,7 +204,9 @@ package struct DataBackup {
         backend.renew()
         guard !hasV3Keys || isAtIndex && Self.progress(of: backend).compaction == compaction else { throw Overtaken() }
         try FileDescriptor(building + "/snap/db", [.write]).sync()
-        for name in ["import", "import-lock", "import-source"] where try Files.kind("\(building)/\(name)") != nil { try Files.remove("\(building)/\(name)") }
+        for name in ["import", "import-lock", "import-source"] where try Files.kind("\(building)/\(name)") != nil {
+            try Files.remove("\(building)/\(name)")
+        }
     }
 
     private static func progress(of backend: borrowing Backend) -> (index: [UInt8]?, compaction: [UInt8]?) {

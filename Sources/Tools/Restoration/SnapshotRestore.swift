@@ -305,6 +305,17 @@ package struct SnapshotRestore {
     private func bumpRevision(_ backend: inout Backend) throws(ToolError) {
         guard revisionBump > 0 || marksCompacted else { return }
         guard revisionBump > 0 else { throw ToolError("--mark-compacted required if --bump-revision is set") }
+        let (latest, bumped) = try Self.raiseRevision(of: &backend, by: revisionBump, above: replacedRevision, marksCompacted: marksCompacted)
+        logger.info(
+            "bumping latest revision",
+            ["latest-revision": .int(latest), "bump-amount": .uint(revisionBump), "new-latest-revision": .int(bumped)])
+        if marksCompacted { logger.info("marking revision compacted", ["revision": .int(bumped)]) }
+    }
+
+    /// Adds `bump` to the latest revision, or to `replaced` if that is higher. The caller commits the change.
+    package static func raiseRevision(
+        of backend: inout Backend, by bump: UInt64 = defaultRevisionBump, above replaced: Int64 = 0, marksCompacted: Bool = true
+    ) throws(ToolError) -> (latest: Int64, bumped: Int64) {
         // No row has the revision from which a takeover has gone on.
         let compacted: [UInt8] = backend.value(.meta, key: MetaKey.scheduledCompactRevision.bytes) ?? []
         var latest: Int64 = max(1, compacted.prefix(8).reduce(0) { $0 << 8 | Int64($1) })
@@ -312,15 +323,11 @@ package struct SnapshotRestore {
             if revision.main > latest { latest = revision.main }
             return true
         }
-        let (bumped, overflow) = max(latest, replacedRevision).addingReportingOverflow(Int64(clamping: revisionBump))
-        guard !overflow, bumped < .max else { throw ToolError("--bump-revision \(revisionBump): revision \(latest) plus this is too large") }
-        logger.info(
-            "bumping latest revision",
-            ["latest-revision": .int(latest), "bump-amount": .uint(revisionBump), "new-latest-revision": .int(bumped)])
+        let (bumped, overflow) = max(latest, replaced).addingReportingOverflow(Int64(clamping: bump))
+        guard !overflow, bumped < .max else { throw ToolError("--bump-revision \(bump): revision \(latest) plus this is too large") }
         backend.append(Revision(main: bumped, sub: 0), tombstone: false, ByteBuffer().span)
-        guard marksCompacted else { return }
-        logger.info("marking revision compacted", ["revision": .int(bumped)])
-        backend.scheduleCompaction(to: bumped)
+        if marksCompacted { backend.scheduleCompaction(to: bumped) }
+        return (latest, bumped)
     }
 
     private var clusterID: ClusterID { chosenClusterID ?? Identity.cluster(founders: founders.map(\.id)) }

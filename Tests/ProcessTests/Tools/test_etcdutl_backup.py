@@ -5,12 +5,13 @@ import os
 
 import pytest
 
-from etcdtest import paths
+from etcdtest import ops, paths
 from etcdtest.cluster import Writer
 from etcdtest.rpc import Client
 from etcdtest.server import Server
 from etcdtest.utl import fill, hash_of, run, utl
 from test_etcdutl_migrate import keys_of_v2
+from test_restored_revision import BUMP
 
 OURS, OFFICIAL = (paths.OURS, ["--snapshot-count", "40"]), (paths.REFERENCE, ["--enable-v2", "--snapshot-count", "40"])
 KINDS = pytest.mark.parametrize("kind", [OURS, OFFICIAL], ids=["ours", "official"])
@@ -61,7 +62,7 @@ def test_a_new_cluster_starts_with_the_keys_of_both_apis(kind, target):
         before, index = content(old), keys_of_v2(old)[1]
         # What a killed member has in its log alone counts too.
         old.kill()
-        utl("backup", "--data-dir", old.data, "--backup-dir", new.data)
+        utl("backup", "--data-dir", old.data, "--backup-dir", new.data, "--with-v3")
         new.flags = [*target[1], "--force-new-cluster"]
         new.start()
         # No client that waits for the next index waits for ever.
@@ -90,7 +91,26 @@ def test_all_keys_are_copied_while_the_member_runs(kind):
         before = content(old)
         new.flags = ["--force-new-cluster", "--wal-dir", str(new.directory / "wal")]
         new.start()
-        assert content(new) == before
+        revision, rows, _, leases, keys = content(new)
+        assert (revision - BUMP, rows, leases, keys) == (*before[:2], *before[3:])
+
+
+@pytest.mark.parametrize("target", [OURS, OFFICIAL], ids=["to-ours", "to-official"])
+@KINDS
+def test_a_copy_uses_no_revision_a_second_time(kind, target):
+    with server((kind[0], [*kind[1], "--backend-batch-interval=1h"])) as old, server(target) as new:
+        client = Client(old.start().address)
+        first = client.call("Put", key=b"k", value=b"first").header.revision
+        keys_of_v2(old, "PUT", "/v2", "value=1")
+        assert client.call("Txn", compare=[ops.compare("MOD", "EQUAL", b"k", first)], success=[ops.put(b"k", b"second")]).succeeded
+        etcdctl2("backup", "--data-dir", old.data, "--backup-dir", new.data)
+        new.flags = [*target[1], "--force-new-cluster"]
+        client = Client(new.start().address)
+        found = client.call("Range", key=b"k")
+        assert (found.kvs[0].value, found.kvs[0].mod_revision, found.header.revision) == (b"second", first + 1, first + 1 + BUMP)
+        with pytest.raises(Exception, match="compacted"):
+            client.call("Range", key=b"k", revision=first + 1)
+        assert tree(new) == tree(old)
 
 
 def test_the_v3_keys_are_left_out_only_on_request():
@@ -116,8 +136,8 @@ def test_a_copy_of_a_member_that_writes_and_compacts_has_every_key_up_to_its_rev
             new.flags = ["--force-new-cluster"]
             with contextlib.closing(Client(new.start().address)) as client:
                 found = client.call("Range", key=b"\0", range_end=b"\0")
-            assert found.header.revision >= acknowledged
-            assert found.kvs == member.call("Range", key=b"\0", range_end=b"\0", revision=found.header.revision).kvs
+            assert found.header.revision - BUMP >= acknowledged
+            assert found.kvs == member.call("Range", key=b"\0", range_end=b"\0", revision=found.header.revision - BUMP).kvs
     writer.stop()
 
 

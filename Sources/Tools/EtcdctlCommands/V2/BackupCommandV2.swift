@@ -17,13 +17,13 @@ enum BackupCommandV2 {
             .string("wal-dir", "directory of the member's log, if it is not in --data-dir"),
             .string("backup-dir", "data directory to create; required"),
             .string("backup-wal-dir", "separate directory for the copy's log, instead of --backup-dir"),
-            .bool("with-v3", "the copy has the v3 keys unless --with-v3=false is given"),
+            .bool("with-v3", "keep the revision, which is otherwise raised as in a restore; --with-v3=false omits the v3 keys"),
         ]
     ) { invocation throws(ExitError) in
         do throws(ToolError) {
             try DataBackup(
                 directory: invocation.text("data-dir"), log: invocation.text("wal-dir"), target: invocation.text("backup-dir"),
-                targetLog: invocation.text("backup-wal-dir"), hasV3Keys: invocation.bool("with-v3") || !invocation.isGiven("with-v3")
+                targetLog: invocation.text("backup-wal-dir"), withV3: invocation.isGiven("with-v3") ? invocation.bool("with-v3") : nil
             ).run()
         } catch { throw ExitError(error.status, error.description) }
     }

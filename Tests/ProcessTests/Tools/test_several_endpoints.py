@@ -7,6 +7,8 @@ import pytest
 
 from etcdtest import paths
 from etcdtest.waiting import PATIENCE, until
+from test_histories import FORCE, wait_fenced
+from test_recoveries import kill, spawn
 
 SETTINGS = {"heartbeat": 50, "election": 500, "flags": ["--strict-reconfig-check=false", "--bcrypt-cost=4"]}
 OFFICIAL = paths.ETCDCTLS["3.5.16"]
@@ -65,6 +67,18 @@ def test_a_snapshot_and_a_move_of_the_leader_pass_over_endpoints_that_are_of_no_
     until(lambda: advice in etcdctl(cluster.members, "snapshot", "save", str(tmp_path / "other.db"), timeout="1s").stderr, "the advice")
     assert [one.name for one in tmp_path.glob("*.db*")] == ["saved.db"]
     succeeds(cluster.members, "snapshot", "save", "--consistency=s", str(tmp_path / "other.db"), timeout="3s")
+
+
+def test_a_snapshot_of_fenced_members_fails_with_their_reason(three, tmp_path):
+    first, *old = three.members
+    kill(three.members)
+    first.flags.append(FORCE)
+    first.start().put(b"k", b"forced")
+    spawn(old)
+    wait_fenced(*old)
+    for members in (old[:1], old):
+        refused = etcdctl(members, "snapshot", "save", str(tmp_path / "refused.db"), timeout="1h")
+        assert refused.returncode == 5 and "this member is fenced" in refused.stderr.splitlines()[-1] and "--consistency" not in refused.stderr
 
 
 def test_a_learner_gives_a_snapshot(clusters, tmp_path):

@@ -15,6 +15,8 @@ enum EndpointPoll {
         var failure: ClientError?
         /// An official member may tell its status to a client whose read it refuses for want of a valid login.
         var loginFailure: ClientError?
+        /// Why the member serves no client, as when it is fenced.
+        var refusal: String?
 
         var leads: Bool { status.map { $0.leader != 0 && $0.leader == $0.header?.memberID } ?? false }
     }
@@ -32,7 +34,7 @@ enum EndpointPoll {
         for (index, endpoint) in endpoints.enumerated() {
             let channel = client.channel(to: endpoint)
             // A failure here is an answer, and not worth a warning.
-            channel.onAttemptFailed = nil
+            channel.onAttemptFailed = { if Etcdserverpb.StatusResponse.refusals.contains($1.message) { answers[index].refusal = $1.message } }
             calls.append(
                 channel.unary(.status, Etcdserverpb.StatusRequest().encoded(), deadline: deadline, silenceMax: client.silenceMax) { outcome in
                     open -= 1
@@ -45,6 +47,7 @@ enum EndpointPoll {
                     open -= 1
                     // Permissions are checked behind the read barrier.
                     guard case .failure(let status) = outcome, status.code != GRPCCode.permissionDenied else {
+                        answers[index].refusal = nil
                         return answers[index].isCurrent = true
                     }
                     if status.code == GRPCCode.invalidArgument || status.code == GRPCCode.unauthenticated {
@@ -52,7 +55,7 @@ enum EndpointPoll {
                     }
                 })
         }
-        while open > 0, Clock.now < deadline {
+        while open > 0, Clock.now < deadline, answers.contains(where: { $0.refusal == nil }) {
             if answers.contains(where: isEnough) { deadline = min(deadline, Clock.now + grace) }
             client.loop.turn(until: deadline == .distantFuture ? nil : deadline)
         }

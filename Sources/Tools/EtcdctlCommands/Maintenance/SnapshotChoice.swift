@@ -13,7 +13,7 @@ enum SnapshotChoice {
     }
 
     static func best(of answers: [EndpointPoll.Answer], mayBeOld: Bool) throws(ExitError) -> Endpoint {
-        let answered = answers.filter { $0.status != nil }
+        let answered = answers.filter { $0.status != nil && $0.refusal == nil }
         if let other = answered.first(where: { $0.status?.header?.clusterID != answered[0].status?.header?.clusterID }) {
             throw refusal("\(answered[0].endpoint) and \(other.endpoint) belong to different clusters; give the endpoints of one")
         }
@@ -25,7 +25,7 @@ enum SnapshotChoice {
                 "no endpoint is healthy and has a quorum, so a snapshot could lack acknowledged writes; to save the "
                     + "data of the most up-to-date member, \(best), anyway, \(overrideAdvice)")
         }
-        let reasons = answers.map { "\($0.endpoint): \($0.failure?.description ?? "context deadline exceeded")" }
+        let reasons = answers.map { "\($0.endpoint): \($0.refusal ?? $0.failure?.description ?? "context deadline exceeded")" }
         throw refusal("no endpoint tells its status (\(reasons.joined(separator: "; "))); check --endpoints, and that the members are running")
     }
 
@@ -34,7 +34,17 @@ enum SnapshotChoice {
     static func requireCurrent(_ client: BlockingClient) throws(ExitError) -> Int64 {
         var options: GetOptions = GetOptions()
         options.countOnly = true
+        // A member that refuses all calls would refuse the snapshot too, so the read is not retried.
+        var reason: String?
+        let warn: ((Int, GRPCStatus) -> Void)? = client.channel.onAttemptFailed
+        client.channel.onAttemptFailed = { attempt, status in
+            guard Etcdserverpb.StatusResponse.refusals.contains(status.message) else { return warn?(attempt, status) ?? () }
+            reason = status.message
+            client.channel.close()
+        }
+        defer { client.channel.onAttemptFailed = warn }
         do throws(ClientError) { return try client.get(.key(Array("health".utf8)), options).header.revision } catch {
+            if let reason { throw refusal(reason) }
             // Permissions are checked behind the read barrier.
             if error.code == GRPCCode.permissionDenied { return 0 }
             if error.code == GRPCCode.invalidArgument || error.code == GRPCCode.unauthenticated { throw refusal(error.description) }

@@ -1,12 +1,14 @@
 """A member without a quorum gives no outdated answer, and a call that fails there leaves no lock behind."""
 
 import contextlib
+import subprocess
 
 import pytest
 
+from etcdtest import paths
 from etcdtest.rpc import UNARY
 from etcdtest.v2 import KEYS, Connection
-from etcdtest.waiting import until
+from etcdtest.waiting import PATIENCE, until
 
 
 def status_v2(member, target):
@@ -45,6 +47,19 @@ def test_a_v2_read_needs_a_quorum_unless_it_declines_one(three):
         assert status_v2(member, f"{KEYS}/?quorum=false") == 200
         for target in (f"{KEYS}/", "/v2/auth/users", "/v2/auth/enable"):
             assert status_v2(member, target) >= 500
+
+
+@pytest.mark.parametrize("command", ["get", "ls"])
+def test_a_v2_command_reads_through_a_quorum_unless_it_declines_one(three, command):
+    member = three.followers()[0]
+    words = [paths.ETCDCTL, f"--endpoints={member.endpoint}", command, "/missing"]
+
+    def errors(*flags):
+        return subprocess.run([*words, *flags], capture_output=True, text=True, timeout=PATIENCE, env={"ETCDCTL_API": "2"}).stderr
+    until(lambda: "Key not found" in errors(), errors)
+    with frozen(three.others(member)):
+        assert "Key not found" in errors("--quorum=false")
+        assert "Key not found" not in errors()
 
 
 def keys_of_lock(member):

@@ -10,16 +10,19 @@ enum KeyCommandsV2 {
 
     private static let ttl = CommandFlag.int("ttl", "time to live in seconds; 0: never expires")
     private static let fromInput = "Without a value, all of standard input is the value."
+    private static let quorum: CommandFlag = .bool("quorum", "q", "a read needs a quorum unless --quorum=false selects the member's own data")
+
+    private static func needsQuorum(_ invocation: Invocation) -> Bool { invocation.bool("quorum") || !invocation.isGiven("quorum") }
 
     private static var get: Command {
         Command(
             "get <key>", "Print the value of a key", examples: "etcdctl get /color",
-            flags: [.bool("sort", "no effect on a single key"), .bool("quorum", "q", "read through a quorum, not from one member's local copy")]
+            flags: [.bool("sort", "no effect on a single key"), quorum]
         ) { invocation throws(ExitError) in
             let context = ContextV2(invocation)
             _ = try context.client()
             let answer = try context.keys(
-                .get(ContextV2.path(try context.key()), sorted: context.bool("sort"), quorum: context.bool("quorum")))
+                .get(ContextV2.path(try context.key()), sorted: context.bool("sort"), quorum: needsQuorum(invocation)))
             guard !answer.node.isDirectory else {
                 Terminal.error("\(answer.node.key): is a directory\n")
                 throw .status(ExitError.Status.error)
@@ -33,14 +36,14 @@ enum KeyCommandsV2 {
             "ls [key]", "List what is in a directory", text: "Names that begin with an underscore are not listed.", examples: "etcdctl ls -r -p /",
             flags: [
                 .bool("sort", "sort by name"), .bool("recursive", "r", "also list the contents of subdirectories"), slash,
-                .bool("quorum", "q", "read through a quorum, not from one member's local copy"),
+                quorum,
             ]
         ) { invocation throws(ExitError) in
             let context = ContextV2(invocation)
             let answer = try context.keys(
                 .get(
                     ContextV2.path(context.arguments.first ?? "/"), recursive: context.bool("recursive"), sorted: context.bool("sort"),
-                    quorum: context.bool("quorum")))
+                    quorum: needsQuorum(invocation)))
             guard context.text("output") == "simple" else { return context.print(answer) }
             if !answer.node.isDirectory { Terminal.print(answer.node.key + "\n") }
             Terminal.print((answer.node.nodes ?? []).map { lines($0, slashes: context.bool("p")) }.joined())

@@ -153,6 +153,13 @@ def test_an_unknown_name_of_an_enumeration_is_refused(gateways):
     assert "NOT_EQUAL" in ours[2]
 
 
+def test_an_enumeration_may_be_a_quoted_number_or_empty(gateways):
+    endpoint = gateways.pair.sides[1].server.endpoint
+    compares = [{"key": b64("missing"), "result": result, "version": 1} for result in ("2", "", "99")]
+    answers = [ask(endpoint + "/v3/kv/txn", "POST", json.dumps({"compare": [compare]}).encode()) for compare in compares]
+    assert [(status, json.loads(body).get("succeeded")) for status, _, body in answers] == [(200, True), (200, None), (400, None)]
+
+
 def test_streams(gateways):
     lines = gateways.same_lines
     revision = int(gateways.ok("/v3/kv/put", {"key": b64("w"), "value": b64("1")})[0]["header"]["revision"])

@@ -75,7 +75,7 @@ extension JSONReader {
         return bytes
     }
 
-    /// A name or a number. Nil for null. An unknown name is an error, because the default in its place could invert a comparison.
+    /// A name or a number. Nil for null and for "". An unknown name is an error, because the default in its place could invert a comparison.
     mutating func enumeration(_ names: NameTable) throws(JSONError) -> Int32? {
         switch try peek() {
         case UInt8(ascii: "n"):
@@ -83,7 +83,10 @@ extension JSONReader {
             return nil
         case UInt8(ascii: "\""):
             let start: Int = position
-            guard let value = names.value(of: String(decoding: try rawString(), as: UTF8.self)) else {
+            let name: String = String(decoding: try rawString(), as: UTF8.self)
+            if name.isEmpty { return nil }
+            if let number = Int32(name), names.name(of: number) != nil { return number }
+            guard let value = names.value(of: name) else {
                 throw badValue("one of " + names.allNames.joined(separator: ", "), at: start)
             }
             return value

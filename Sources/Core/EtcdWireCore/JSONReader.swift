@@ -210,9 +210,8 @@ package struct JSONReader: ~Copyable {
     func badValue(_ expected: String, at start: Int) -> JSONError {
         let shown = 40
         var end = min(text.count, start + shown)
-        if let stop = text[start..<end].firstIndex(where: { $0 == UInt8(ascii: ",") || $0 == UInt8(ascii: "}") || $0 == 0x0A }), stop > start {
-            end = stop
-        }
+        let stops: [UInt8] = Array((text[start..<end].first == UInt8(ascii: "[") ? ",}\n" : ",}\n]").utf8)
+        if let stop = text[start..<end].firstIndex(where: stops.contains), stop > start { end = stop }
         let found = String(decoding: text[start..<end], as: UTF8.self) + (end == start + shown ? "…" : "")
         return .badValue(field: string(fieldName), found: found, expected: expected, at: start)
     }

@@ -28,6 +28,13 @@ import Testing
         #expect(throws: JSONError.self) { try Etcdserverpb.WatchCreateRequest(json: Array(#"{"filters":["NOPUT","NOGET"]}"#.utf8)) }
     }
 
+    @Test func `an empty name in a list is skipped, and an error shows no bracket`() throws {
+        #expect(try Etcdserverpb.WatchCreateRequest(json: Array(#"{"filters":["","1"]}"#.utf8)).filters == [.nodelete])
+        #expect(throws: JSONError.badValue(field: "filters", found: #""noput""#, expected: "one of NOPUT, NODELETE", at: 12)) {
+            try Etcdserverpb.WatchCreateRequest(json: Array(#"{"filters":["noput"]}"#.utf8))
+        }
+    }
+
     @Test func `whole numbers are accepted in any notation`() throws {
         for text in ["12", "\"12\"", "1.2e1", "120E-1", "\"1200e-2\"", "12.0", "12.000", "0.12e+2"] {
             #expect(try put("{\"lease\":\(text)}").lease == 12, "\(text)")

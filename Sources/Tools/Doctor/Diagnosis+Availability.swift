@@ -100,6 +100,16 @@ extension Diagnosis {
             wantsMoreTime = true
             return false
         }
+        // A member announces its client URLs through the log. One that the leader rejects is heard too, because it asks for votes.
+        if isHeard, member.listed.clientURLs.isEmpty, facts.listFailure == nil {
+            failed.insert(member.id)
+            let evidence: String = "it runs, but does not follow the leader: after \(Self.time(facts.seconds)), it has announced no client URL"
+            let cure: String =
+                "The logs of the leader and of this member report why. If it has other data than its peers, restore it in the same way or replace "
+                + "it. See docs/reference/recovery-details.md, \"Members were restored differently\"."
+            let logs: [String] = ((leader.map { [$0] } ?? []) + [member]).flatMap(commands(forLogOf:))
+            suspect(Finding(.memberCutOff, .warning, [member.id], evidence, cure: cure, commands: logs))
+        }
         guard !isHeard, has(.certificateExpired, for: member.id) else { return !isHeard }
         failed.insert(member.id)
         return false

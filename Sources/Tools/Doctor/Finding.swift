@@ -28,7 +28,7 @@ package struct Finding {
         /// Neither `doctor` nor the other members get a response from a member, or a member was added but has not started.
         /// - Severity: warning
         case memberDown = "member-down"
-        /// A member responds but has no leader, although the other members have one.
+        /// A member runs but does not follow the leader that the other members have.
         /// - Severity: warning
         case memberCutOff = "member-cut-off"
         /// A member has not applied entries that the leader committed 2 s earlier, or a standby does not respond to the leader.

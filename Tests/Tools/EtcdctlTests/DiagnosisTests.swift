@@ -82,6 +82,8 @@ import Testing
         var facts = cluster(5)
         facts.members[4] = DoctorFacts.Member(listed: facts.members[4].listed)
         set(.receivedBytes, labels: "From=\"5\"", of: 1, &facts) { $0 }
+        #expect(found(facts) == ["member-cut-off [5]"])
+        facts.members[4].listed.clientURLs = ["http://m5:2379"]
         #expect(found(facts).isEmpty && Diagnosis(facts).omitted.map(\.members) == [[5]])
         set(.receivedBytes, labels: "From=\"5\"", of: 1, &facts) { min($0, 4) }
         #expect(found(facts) == ["member-down [5]"])

@@ -56,6 +56,7 @@ def test_a_member_does_not_serve_with_upstream_peers_of_another_revision(cluster
     until(lambda: upstream[0].put(b"k", b"new"), "a write")
     until(lambda: "--bump-revision" in ours.log(), ours.log)
     until(lambda: "began with other data" in ours.answer("Range", key=b"k", serializable=True).details, ours.log)
+    until(lambda: ours.metric("etcd_swift_members_of_other_origin") == 2, "the metric")
 
     ours.kill()
     ours.forget()

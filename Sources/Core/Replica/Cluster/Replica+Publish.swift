@@ -70,8 +70,8 @@ extension Replica {
             leader: raft.leader, isLeader: raft.isLeader, term: raft.term, isElecting: isElecting, isLeaderless: isLeaderless,
             isDiskStalled: disk.isStalled || disk.isDatabaseStalled, isDiskLow: raft.report.isDiskLow, isLeftBehind: isLeftBehind,
             hasCaughtUp: early.hasCaughtUp, service: status,
-            membersOfOtherOrigin: history.peers, isInSplitBrain: history.splitBrain != nil, siteVersion: sites.version,
-            isInitialCheckDue: corruption.isInitialDue, awaitsAuthentication: awaitsAuthentication,
+            membersOfOtherOrigin: history.peers + raisedRevision.differing.count, isInSplitBrain: history.splitBrain != nil,
+            siteVersion: sites.version, isInitialCheckDue: corruption.isInitialDue, awaitsAuthentication: awaitsAuthentication,
             membershipVersion: state.membershipVersion, alarms: state.alarms)
         guard sources != published.sources else { return }
         published.sources = sources

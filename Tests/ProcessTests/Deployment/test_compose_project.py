@@ -130,6 +130,11 @@ def test_a_file_that_is_given_needs_a_name_and_shares_nothing_with_other_project
     assert project(checkout, found["services"]["etcd0"]["environment"]["ETCDCOMPOSE_COMMAND"]) == name
 
 
+def test_bootstrap_selects_no_file_that_has_a_project_of_its_own(checkout):
+    for way in ("tls", "sites"):
+        assert f"bootstrap/{way}.yml" in checkout.refused(f"BOOTSTRAP={way} docker compose config")
+
+
 def test_a_name_that_only_some_commands_would_see_is_refused(checkout):
     checkout.set(ETCD_PROJECT="etcd")
     assert "Add the same line to .env" in checkout.refused("docker compose up --detach")

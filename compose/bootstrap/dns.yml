@@ -1,0 +1,2 @@
+# compose.yaml includes this file for BOOTSTRAP=dns.
+include: [../dns.yml]

@@ -1,0 +1,2 @@
+# compose.yaml includes this file for BOOTSTRAP=static.
+include: [../static.yml]

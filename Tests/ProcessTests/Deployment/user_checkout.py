@@ -44,7 +44,7 @@ class Checkout:
 
     def name_project(self, name):
         """As the manual says, for commands with and without -f."""
-        self.do(f"echo ETCD_PROJECT={name} | tee -a .env compose/.env")
+        self.do(f"printf '\\nETCD_PROJECT={name}\\n' | tee -a .env compose/.env")
 
     def use_web_proxy(self):
         """Makes Docker give every container a web proxy that reaches no member: a closed port on the container's loopback address."""

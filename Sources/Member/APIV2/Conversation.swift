@@ -97,10 +97,10 @@ extension Conversation.Dialogue {
         }
     }
 
-    /// With users and roles in force, only those who have the role root go on. All of `/2` is theirs alone. The read is linearizable, and so are
-    /// the reads that follow it.
-    mutating func requireRoot() throws(Conversation.Interruption) {
-        _ = try store(.with { ($0.method, $0.path, $0.quorum) = ("GET", "/2", true) })
+    /// With users and roles in force, only those who have the role root go on. All of `/2` is theirs alone. After a fresh check, the reads that
+    /// follow are linearizable too.
+    mutating func requireRoot(isFresh: Bool = true) throws(Conversation.Interruption) {
+        _ = try store(.with { ($0.method, $0.path, $0.quorum) = ("GET", "/2", isFresh) })
     }
 }
 

@@ -32,7 +32,7 @@ package struct MemberCalls {
             guard ["POST", "DELETE", "PUT"].contains(request.method) else {
                 throw .refusal(MessageAnswer.methodNotAllowed(["GET", "POST", "DELETE", "PUT"]))
             }
-            try dialogue.requireRoot()
+            try dialogue.requireRoot(isFresh: false)
             if request.method == "POST" { return try add(request, &dialogue) }
             guard !name.isEmpty else { throw .refusal(MessageAnswer.methodNotAllowed(["GET", "POST"])) }
             guard let number = UInt64(name, radix: 16) else { throw .refused(404, "No such member: \(name)") }

@@ -12,7 +12,11 @@ final class WaitNotice: GRPCService {
 
     func serve(_ listeners: [Listener], on loop: EventLoop) throws {
         let refusal: HTTPRoute = HTTPRoute("/*", methods: []) { [reason] _, reply in reply.sendText(503, reason + "\n") }
-        let pages: PageService = PageService(HTTPRoute.standard(MetricsRegistry()) { [reason] in reason } + [refusal])
+        // The alerts on a member that does not serve use these metrics.
+        let registry: MetricsRegistry = MetricsRegistry()
+        _ = registry.gauge("etcd_server_has_leader", help: "0 until this member has started.")
+        _ = registry.counter("etcd_server_proposals_failed_total", help: "0 until this member has started.")
+        let pages: PageService = PageService(HTTPRoute.standard(registry) { [reason] in reason } + [refusal])
         let server: HTTPServer = HTTPServer(loop: loop, limits: .forScrapers(connections: 256), group: ServerGroup(), grpc: self, http: pages)
         pages.server = server
         self.server = server

@@ -37,6 +37,7 @@ def test_two_emptied_members_serve_no_empty_cluster(three):
         wait_for_report(member, keeper)
         assert "waits for the other initial members" in member.answer("Range", key=b"k").details
         assert [http(member.endpoint + page)[0] for page in ("/livez", "/health", "/readyz")] == [200, 503, 503]
+        assert member.metric("etcd_server_has_leader") == 0
         assert not list(member.data.glob("member/wal/*.wal"))
     keeper.spawn()
     for member in emptied:

@@ -44,7 +44,7 @@ def test_a_watch_that_requires_a_leader_waits_for_the_first_election(clusters):
     first.initial_cluster = second.initial_cluster = f"{first.name}={first.peer_url},{second.name}={second.peer_url}"
     with answering_at(second.peer_url):
         first.spawn()
-        until(lambda: first.metric("etcd_server_has_leader") == 0, first.log)
+        until(lambda: "starting local member" in first.log() and first.metric("etcd_server_has_leader") == 0, first.log)
     with contextlib.closing(Stream(first, [("hasleader", "true")])) as stream:
         stream.send(watch.WatchRequest(create_request={"key": b"k"}))
         until(lambda: first.metric(WATCH_CALLS) == 1, "the stream has reached the member")

@@ -5,6 +5,7 @@ import EtcdBase
 import EtcdHTTP
 import EtcdPlatform
 import EtcdWire
+import Peer
 import Service
 
 /// Holds a member without data back until every other initial member has answered, and gives `FoundingCheck` the answers. Start-up thread.
@@ -74,11 +75,15 @@ struct FoundersWait {
         request.lookupTimeout = timeout
         request.connectTimeout = timeout
         request.limitSilence(to: timeout, total: timeout.scaled(by: 5))
-        client.send(request, to: [question.url]) { [id = cluster.id] outcome in
+        client.send(request, to: [question.url]) { [id = cluster.id, logger = probe.logger] outcome in
             switch RemoteCluster.read(RemoteAnswer.of(outcome, from: question.url)) {
             case .failure(let failure): question.failure = failure.description
             case .success(let running) where running.id == id && running.members.isEmpty: question.failure = "it has not read its members yet"
-            case .success(let running): question.answer = .init(url: question.url.text, clusterID: running.id, members: running.members)
+            case .success(let running):
+                if running.id != id, running.id != question.answer?.clusterID {
+                    logger.clusterMismatch(peer: question.member.id, peerCluster: running.id.hex, ownCluster: id)
+                }
+                question.answer = .init(url: question.url.text, clusterID: running.id, members: running.members)
             }
             question.askAt = Clock.now + (question.answer == nil ? Self.retryPause : .seconds(1))
         }

@@ -5,7 +5,6 @@ import json
 import pytest
 
 from etcdtest.cluster import patiently
-from etcdtest.founders import answering_at
 from etcdtest.server import free_port
 from etcdtest.waiting import until
 
@@ -49,8 +48,6 @@ def test_different_lists_of_peers_give_the_log_record_that_hydra_matches(cluster
     for member, peers in ((first, listed.rpartition(",")[0]), (second, listed)):
         member.initial_cluster = peers
         member.spawn()
-    with answering_at(third):
-        until(lambda: "starting local member" in second.log(), second.log)
 
     def records():
         lines = [json.loads(line) for member in cluster.members for line in member.log().splitlines() if line.endswith("}")]

@@ -239,14 +239,9 @@ final class StreamReader: HTTP1ClientHandler, TimerHandler {
         }
     }
 
-    /// Programs that run etcd as a child, such as Cardano's Hydra, match the level and the message of this record exactly.
     private func logClusterMismatch() {
-        transport.logger.error(
-            "request sent was ignored due to cluster ID mismatch",
-            [
-                "remote-peer-id": "\(link.id.hex)", "remote-peer-cluster-id": "\(response?.header("x-etcd-cluster-id") ?? "")",
-                "local-member-cluster-id": "\(transport.identity.clusterID.hex)",
-            ])
+        transport.logger.clusterMismatch(
+            peer: link.id, peerCluster: response?.header("x-etcd-cluster-id") ?? "", ownCluster: transport.identity.clusterID)
     }
 
     /// Returns whether it has logged the message.

@@ -6,7 +6,6 @@ import hashlib
 import json
 import os
 import re
-import select
 import signal
 import subprocess
 import threading
@@ -17,7 +16,7 @@ import pytest
 from etcdtest import ctl, paths
 from etcdtest.rpc import Client, kv, maintenance
 from etcdtest.server import Server, free_port
-from etcdtest.waiting import PATIENCE, until
+from etcdtest.waiting import PATIENCE, is_readable, until
 
 V2 = {"ETCDCTL_API": "2"}
 
@@ -97,7 +96,7 @@ def test_endpoints_may_end_with_a_line_end(shared, end):
 def test_a_contender_names_the_data_key_that_it_waits_for(shared, words, has_lease):
     shared.client.call("Put", key=b"jobs/1", lease=shared.client.call("LeaseGrant", TTL=600).ID if has_lease else 0)
     with started(shared.address, *words) as process:
-        assert select.select([process.stderr], [], [], PATIENCE)[0] and b'until the key "jobs/1" is deleted' in process.stderr.readline()
+        assert is_readable(process.stderr, PATIENCE) and b'until the key "jobs/1" is deleted' in process.stderr.readline()
         shared.client.call("DeleteRange", key=b"jobs/1")
         assert process.stdout.readline().startswith(b"jobs/")
         process.terminate()

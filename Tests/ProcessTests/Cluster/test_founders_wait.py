@@ -25,6 +25,7 @@ def wait_for_report(member, *silent):
 
 
 def test_two_emptied_members_serve_no_empty_cluster(three):
+    """etcd 12227."""
     *emptied, keeper = three.members
     keeper.put(b"k", b"precious")
     three.same_hash()

@@ -9,10 +9,9 @@ x-environment: &environment
   # The programs print this at the start of the commands that they suggest.
   ETCDCOMPOSE_COMMAND: docker compose -p ${COMPOSE_PROJECT_NAME}
 
-# A browser on this machine reaches the ports too, so web pages and public host names are rejected unless ETCD_CORS and ETCD_HOSTS list them.
+# The web pages that may send requests, and the host names under which browsers are served.
 # The star is for upstream etcd's image, which would otherwise accept only the listed names.
 x-web: &web
-  ETCD_REFUSE_FOREIGN_SITES: ${ETCD_REFUSE_FOREIGN_SITES:-true}
   ETCD_HOST_WHITELIST: ${ETCD_HOST_WHITELIST:-*},proxy,${ETCD_HOSTS:-}
   ETCD_CORS: ${ETCD_CORS:-}
 
@@ -108,7 +107,6 @@ services:
       <<: *environment
       ETCD_PROXY_ENABLE_UI: ${ETCD_ENABLE_UI:-true}
       ETCD_PROXY_UI_READ_ONLY: ${ETCD_UI_READ_ONLY:-false}
-      ETCD_PROXY_REFUSE_FOREIGN_SITES: ${ETCD_REFUSE_FOREIGN_SITES:-true}
       ETCD_PROXY_HOST_WHITELIST: ${ETCD_HOST_WHITELIST:-*},proxy,${ETCD_HOSTS:-}
       ETCD_PROXY_CORS: ${ETCD_CORS:-}
       ETCD_PROXY_READY_NOTICE: |-

@@ -58,13 +58,13 @@ services:
     command: etcd --name etcd3 --initial-advertise-peer-urls http://etcd3:2380 --advertise-client-urls http://etcd3:2379
     volumes: ["etcd3:/etcd-data"]
 
-  # The proxy finds further members by itself. It serves the console at http://127.0.0.1:2379/ui, and rejects requests of other web pages.
+  # The proxy finds further members by itself. It serves the console at http://127.0.0.1:2379/ui.
   etcd:
     image: etcd-swift:latest
     restart: unless-stopped
     command: >-
       etcd-proxy grpc --listen-addr 0.0.0.0:2379 --advertise-client-url= --endpoints etcd0:2379,etcd1:2379,etcd2:2379
-      --enable-ui --refuse-foreign-sites --ready-notice "etcd is ready."
+      --enable-ui --ready-notice "etcd is ready."
     logging: *logging
     # As for the members, so that etcdctl works in this container too.
     environment: {NO_PROXY: "*", ETCD_ROOT_PASSWORD: null, ETCDCOMPOSE_COMMAND: docker compose}

@@ -23,8 +23,6 @@ services:
       NO_PROXY: "*"
       # The console, at http://127.0.0.1:2379/ui.
       ETCD_ENABLE_UI: "true"
-      # Web pages in your browser may not send requests to the published port.
-      ETCD_REFUSE_FOREIGN_SITES: "true"
       # If .env or the shell has a password, every client must log in as root with it.
       ETCD_ROOT_PASSWORD:
       # `etcdctl doctor` prints this at the start of the commands that it suggests.

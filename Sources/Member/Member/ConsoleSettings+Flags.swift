@@ -9,6 +9,5 @@ extension ConsoleSettings {
         self.init(servedBy: .member, name: flags.name, isReadOnly: flags.isUIReadOnly)
         hasV2 = flags.enableV2
         bodyLimitV2 = KeysRequest.bodyLimit
-        hostNames = flags.knownHostNames
     }
 }

@@ -160,11 +160,9 @@ package final class Member {
         scraperGroup.register(in: metrics.registry, listener: "metrics", scraperLimits)
         let control = control
         var gateway = GatewaySettings(
-            isEnabled: flags.enableGRPCGateway, corsOrigins: flags.corsOrigins, hostWhitelist: flags.hostWhitelist,
-            bodyLimitV2: flags.enableV2 ? KeysRequest.bodyLimit : nil,
-            pageAccessV2: PageAccessV2(namesAllOrigins: flags.namesAllOrigins, isV2Requested: flags.isV2Open),
-            sites: SiteRules.Scope(refusesForeignSites: flags.refusesForeignSites, hasConsole: flags.enableUI)
-                .map(SiteRules(cors: flags.givenOrigins, hostWhitelist: flags.givenHosts, ownNames: flags.knownHostNames).applied))
+            isEnabled: flags.enableGRPCGateway,
+            sites: SiteRules(cors: flags.corsOrigins, hostWhitelist: flags.hostWhitelist, ownNames: flags.clientHostNames),
+            bodyLimitV2: flags.enableV2 ? KeysRequest.bodyLimit : nil)
         gateway.logsInByCertificate = flags.logsInJSONByCertificate
         let pages = MemberRoutes(
             metrics: metrics, shared: status, settingsV2: flags.enableV2 ? (clusterID, flags.name) : nil, pod: pod, inbox: replicaInbox,

@@ -208,25 +208,15 @@ extension EtcdConfiguration {
         }
         enableV2 = flags.bool("enable-v2")
         isV2Open = enableV2 && flags.isSet("enable-v2")
-        corsOrigins = EtcdConfiguration.unlessAll(flags.list("cors"))
-        namesAllOrigins = flags.isSet("cors") && flags.list("cors").contains { $0.withoutOuterWhitespace == "*" }
-        hostWhitelist = EtcdConfiguration.unlessAll(flags.list("host-whitelist"))
+        corsOrigins = flags.list("cors").map(\.withoutOuterWhitespace)
+        hostWhitelist = flags.list("host-whitelist").map(\.withoutOuterWhitespace)
         enableUI = flags.bool("enable-ui")
-        givenOrigins = flags.isSet("cors") ? flags.list("cors").map(\.withoutOuterWhitespace) : []
-        givenHosts = flags.isSet("host-whitelist") ? flags.list("host-whitelist").map(\.withoutOuterWhitespace) : []
-        refusesForeignSites = flags.bool("refuse-foreign-sites")
         isUIReadOnly = flags.bool("ui-read-only")
-        knownHostNames = (listenClientURLs + listenClientHTTPURLs + advertiseClientURLs).filter { !$0.isUnix }.map(\.host)
-        knownHostNames += flags.list("host-whitelist").map(\.withoutOuterWhitespace).filter { $0 != "*" }
+        clientHostNames = (listenClientURLs + listenClientHTTPURLs + advertiseClientURLs).filter { !$0.isUnix }.map(\.host)
         socketReusePort = flags.bool("socket-reuse-port")
         socketReuseAddress = flags.bool("socket-reuse-address")
         metrics = MetricsDetail(rawValue: flags.text("metrics")) ?? .basic
         if ![metrics.rawValue, ""].contains(flags.text("metrics")) { note("metrics", flags, "is neither basic nor extensive and counts as basic") }
         if !flags.text("experimental-enable-v2v3").isEmpty { note("experimental-enable-v2v3", flags, "has no effect") }
-    }
-
-    private static func unlessAll(_ list: [String]) -> [String] {
-        let items = list.map(\.withoutOuterWhitespace)
-        return items.contains("*") ? [] : items
     }
 }

@@ -162,23 +162,16 @@ package struct EtcdConfiguration: Sendable {
     package var enableGRPCGateway = true
     package var enablePprof: Bool = false
     package var logsInJSONByCertificate = false
-    /// Empty: all origins.
+    /// `--cors` and `--host-whitelist` as they were given: empty by default, and with their stars.
     package var corsOrigins: [String] = []
-    /// `--cors` is given and has `*`, which is more than the default: pages of all origins may also write by the v2 API.
-    package var namesAllOrigins = false
+    package var hostWhitelist: [String] = []
     package var enableV2 = true
     /// `--enable-v2` was given: the v2 API stays open to everybody when authentication is enabled for v3.
     package var isV2Open = false
-    /// Empty: all hosts.
-    package var hostWhitelist: [String] = []
-    /// `--cors` and `--host-whitelist` as they were given: empty by default, and with their stars.
-    package var givenOrigins: [String] = []
-    package var givenHosts: [String] = []
-    package var refusesForeignSites: Bool = false
     package var enableUI = false
     package var isUIReadOnly = false
-    /// The hosts of the client URLs, and those that `--host-whitelist` names, also beside `*`.
-    package var knownHostNames: [String] = []
+    /// The hosts of the client URLs.
+    package var clientHostNames: [String] = []
     package var socketReusePort = false
     package var socketReuseAddress = false
     package var metrics = MetricsDetail.basic

@@ -36,21 +36,16 @@ extension EtcdFlags {
     ]
 
     static let web: [FlagDefinition] = [
+        .init("cors", .strings, "", "Clients", "Origins of other sites' web pages that may send requests and read the responses; * allows all."),
         .init(
-            "cors", .strings, "*", "Clients",
+            "host-whitelist", .strings, "", "Clients",
             """
-            Web origins that may send requests and read the responses. If not given, all origins are allowed, except on /v2 or when \
-            --refuse-foreign-sites is set.
+            Host names that browsers may use without TLS, in addition to IP addresses and the client URLs; * alone allows all. A list without * \
+            is the only one that is accepted, also from programs.
             """),
         .init(
-            "host-whitelist", .strings, "*", "Clients",
-            "Host names accepted in HTTP requests without TLS. If not given, all names are accepted unless --refuse-foreign-sites is set."),
-        .init(
-            "refuse-foreign-sites", .bool, "false", "Clients",
-            """
-            Reject web origins and public host names that are not listed in --cors and --host-whitelist. --enable-ui applies the same check to \
-            browsers. Only in etcd-swift.
-            """),
+            "refuse-foreign-sites", .bool, "true", "Clients", "",
+            support: .withoutEffect("web pages of other sites are always rejected, unless --cors and --host-whitelist list them")),
         .init("enable-ui", .bool, "false", "Clients", "Serve the web console at /ui on the client URLs. Only in etcd-swift."),
         .init("ui-read-only", .bool, "false", "Clients", "Reject all changes made in the console. The API is not affected. Only in etcd-swift."),
         .init(

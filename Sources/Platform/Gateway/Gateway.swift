@@ -6,69 +6,50 @@ import EtcdWire
 package struct GatewaySettings: Sendable {
     /// Whether JSON requests are served at all.
     package var isEnabled: Bool
-    /// Origins of web pages that may send requests; empty: all.
-    package var corsOrigins: [String]
-    /// Host names under which requests without TLS may come; empty: all.
-    package var hostWhitelist: [String]
+    package var sites: SiteRules
     /// Of requests under `/v2/`.
     package var bodyLimitV2: BodyLimit?
-    package var pageAccessV2: PageAccessV2
-    /// Pages and host names that these do not name reach no path. Nil: only the settings above count, as in etcd.
-    package var sites: SiteRules?
     /// The common name of a client's certificate is the user of its JSON requests.
     package var logsInByCertificate = false
 
-    package init(
-        isEnabled: Bool = true, corsOrigins: [String] = [], hostWhitelist: [String] = [], bodyLimitV2: BodyLimit? = nil,
-        pageAccessV2: PageAccessV2 = .denied, sites: SiteRules? = nil
-    ) {
+    package init(isEnabled: Bool = true, sites: SiteRules = SiteRules(), bodyLimitV2: BodyLimit? = nil) {
         self.isEnabled = isEnabled
-        self.corsOrigins = corsOrigins
-        self.hostWhitelist = hostWhitelist
-        self.bodyLimitV2 = bodyLimitV2
-        self.pageAccessV2 = pageAccessV2
         self.sites = sites
+        self.bodyLimitV2 = bodyLimitV2
     }
-}
-
-/// What web pages may do by the v2 API when `--cors` names no single origins. Origins that it names may read and write.
-package enum PageAccessV2: Sendable {
-    /// The API is on by default here, and not in etcd: that alone opens nothing to pages.
-    case denied
-    case read
-    case readAndWrite
-
-    /// `namesAllOrigins`: `--cors '*'` is given. `isV2Requested`: a flag asks for the v2 API.
-    package init(namesAllOrigins: Bool, isV2Requested: Bool) { self = namesAllOrigins ? .readAndWrite : isV2Requested ? .read : .denied }
 }
 
 /// The JSON gateway: requests under `/v3/` stand for gRPC calls, as etcd's grpc-gateway maps them (gateway.tsv).
 ///
-/// It knows paths, JSON and the rules for browsers, and nothing of what the calls do: any `GRPCService` may answer them. One for each
+/// It knows paths, JSON and CORS, and nothing of what the calls do: any `GRPCService` may answer them. One for each
 /// server, on its loop's thread.
 package final class Gateway: RequestGate {
-    private let rules: AccessRules
+    package let sites: SiteRules
+    private let fieldsForAll: ResponseFields = Gateway.corsFields("*")
     private let isEnabled: Bool
     private let logsInByCertificate: Bool
     private let routes = RouteTable()
     private let bodyLimitV2: BodyLimit?
 
     package init(_ settings: GatewaySettings = GatewaySettings()) {
-        rules = AccessRules(settings)
+        sites = settings.sites
         isEnabled = settings.isEnabled
         logsInByCertificate = settings.logsInByCertificate
         bodyLimitV2 = settings.bodyLimitV2
     }
 
-    package func admit(_ head: borrowing RequestHead, isSecure: Bool) -> Admission { admit(head, isSecure: isSecure, namedOrigin: nil) }
+    package func admit(_ head: borrowing RequestHead, isSecure: Bool) -> Admission { admit(head, isSecure: isSecure, sites) }
 
-    /// `namedOrigin` counts as named if the settings name none: a proxy then goes by its members.
-    package func admit(_ head: borrowing RequestHead, isSecure: Bool, namedOrigin: String?) -> Admission {
-        let rules: AccessRules = rules.naming(namedOrigin)
-        if let refusal = refusal(ofHostOf: head, isSecure: isSecure) ?? rules.refusal(ofForeignPage: head) { return Admission(answer: refusal) }
-        if Gateway.isV2(head.target) { return admitV2(head) }
-        let fields = rules.fields(for: head)
-        if head.methodText.equals("OPTIONS") { return Admission(fields: fields, answer: PlainAnswer(status: 200)) }
+    /// `sites`: in place of those of the settings, for a proxy that goes by its members.
+    package func admit(_ head: borrowing RequestHead, isSecure: Bool, _ sites: SiteRules) -> Admission {
+        if let refusal = refusal(ofHostOf: head, isSecure: isSecure) ?? sites.refusal(ofBrowser: head, isSecure: isSecure) {
+            return Admission(answer: refusal)
+        }
+        let fields: ResponseFields? = corsFields(for: head, sites)
+        if head.methodText.equals("OPTIONS") {
+            return Admission(fields: fields, answer: PlainAnswer(status: 200, headers: sites.origins == nil ? [(Self.allOriginsHeader, "1")] : []))
+        }
+        if Gateway.isV2(head.target) { return Admission(fields: fields, bodyLimit: bodyLimitV2) }
         guard isEnabled, let name = RouteTable.name(head.target) else { return Admission(fields: fields) }
         guard let calls = routes.calls(name) else { return Admission(fields: fields, answer: Failure.answer(5, "Not Found")) }
         if head.asksForWebSocket {
@@ -76,9 +57,8 @@ package final class Gateway: RequestGate {
         } else {
             guard head.methodText.equals("POST") else { return Admission(fields: fields, answer: Failure.answer(12, "Method Not Allowed")) }
         }
-        if let refusal = rules.refusal(ofPage: head) { return Admission(fields: fields, answer: refusal) }
         var admission: Admission = Admission(fields: fields, translation: calls.translation(bytesAreText: Gateway.wantsText(head.target)))
-        admission.isOfCertificateOwner = logsInByCertificate && AccessRules.isOwnRequest(head)
+        admission.isOfCertificateOwner = logsInByCertificate && RequestSource.isOfConnectionOwner(head)
         return admission
     }
 
@@ -92,22 +72,27 @@ package final class Gateway: RequestGate {
 
     /// A request without TLS must name one of the allowed hosts.
     package func refusal(ofHostOf head: borrowing RequestHead, isSecure: Bool) -> PlainAnswer? {
-        isSecure && head.text(of: "x-etcd-without-tls") == nil ? nil : rules.refusal(ofHostOf: head)
+        isSecure && head.text(of: "x-etcd-without-tls") == nil ? nil : sites.refusal(ofUnlistedHost: head)
     }
 
     /// With this field, a proxy asks over TLS about a request that it has got without. It can only make a member stricter.
     package static let withoutTLSHeader: String = "X-Etcd-Without-TLS"
 
-    /// For a gate that leaves all else to another server.
-    package func refusal(ofForeignPage head: borrowing RequestHead, namedOrigin: String?) -> PlainAnswer? {
-        rules.naming(namedOrigin).refusal(ofForeignPage: head)
+    /// Tells a proxy that `--cors '*'` was given. Upstream etcd allows all origins without being asked to.
+    package static let allOriginsHeader: String = "X-Etcd-All-Origins"
+
+    /// What tells a browser that the page which sends the request may read the response (http.tsv).
+    private func corsFields(for head: borrowing RequestHead, _ sites: SiteRules) -> ResponseFields? {
+        guard let origins = sites.origins else { return fieldsForAll }
+        guard !origins.isEmpty, let origin = head.text(of: "origin"), origins.contains(origin) else { return nil }
+        return Self.corsFields(origin)
     }
 
-    /// The v2 API takes forms, which a browser sends for any page without asking.
-    private func admitV2(_ head: borrowing RequestHead) -> Admission {
-        let fields = rules.fieldsV2(for: head)
-        if head.methodText.equals("OPTIONS") { return Admission(fields: fields, answer: PlainAnswer(status: 200)) }
-        return Admission(fields: fields, answer: rules.refusal(ofWritingPage: head), bodyLimit: bodyLimitV2)
+    private static func corsFields(_ origin: String) -> ResponseFields {
+        ResponseFields([
+            ("Access-Control-Allow-Methods", "POST, GET, OPTIONS, PUT, DELETE"), ("Access-Control-Allow-Origin", origin),
+            ("Access-Control-Allow-Headers", "accept, content-type, authorization"),
+        ])
     }
 
     package static func isV2(_ target: RawSpan) -> Bool { target.byteCount >= 4 && target._extracting(unchecked: 0, count: 4).equals("/v2/") }

@@ -61,6 +61,5 @@ def failover_variables(values: Mapping[str, str], place: Place) -> dict[str, str
 def console_variables(values: Mapping[str, str], prefix: str) -> dict[str, str]:
     """The same for the console and for web pages. `prefix` is ETCD for a member, and ETCD_PROXY for the proxy."""
     found = {name: values.get(f"ETCD_{name}", "") for name in ("ENABLE_UI", "UI_READ_ONLY", "CORS")}
-    found["REFUSE_FOREIGN_SITES"] = values.get("ETCD_REFUSE_FOREIGN_SITES") or "true"
     found["HOST_WHITELIST"] = f"{values.get('ETCD_HOST_WHITELIST') or '*'},localhost,*.{DOMAIN},{values.get('ETCD_HOSTS', '')}"
     return {f"{prefix}_{name}": value for name, value in found.items() if value not in ("", "false")}

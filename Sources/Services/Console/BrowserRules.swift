@@ -3,8 +3,8 @@ import EtcdHTTP
 import EtcdPlatform
 import Gateway
 
-/// Keeps the pages of other sites away from the console: under which host names it answers, who may call its API, and what a browser lets
-/// the page itself do. `--cors` has no effect here.
+/// What the console demands beyond `SiteRules`, and what a browser lets its page do. `--cors` and a star in `--host-whitelist` have no effect
+/// here, and every request is taken for a browser's.
 struct BrowserRules {
     private static let policy =
         "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; "
@@ -21,27 +21,21 @@ struct BrowserRules {
     /// With X-Accel-Buffering, nginx passes on each event of a watch at once.
     let fieldsOfAPI = ResponseFields(common + [("Cache-Control", "no-store"), ("X-Accel-Buffering", "no")])
 
-    private let hostNames: [String]
+    private let sites: SiteRules
     private let isForLoopback: Bool
 
-    init(_ settings: ConsoleSettings) {
-        hostNames = settings.hostNames.map { $0.lowercased() }
+    init(_ settings: ConsoleSettings, _ sites: SiteRules) {
+        self.sites = sites
         isForLoopback = settings.sessions != nil
     }
 
-    /// A page can have its own host name point to this server, so that the browser takes both for one site (DNS rebinding). It cannot do so with
-    /// an IP address, and with TLS it lacks the certificate. Any port is accepted, because containers publish theirs under other numbers.
+    /// Any port is accepted, because containers publish theirs under other numbers.
     func refusal(ofHost host: String, isSecure: Bool) -> PlainAnswer? {
         let name = RequestSource.withoutPort(host).lowercased()
         let address = SocketAddress(numericHost: name, port: 0)
         guard name != "localhost", address?.isLoopback != true else { return nil }
-        guard isForLoopback || !isSecure && address == nil && !SiteRules.names(hostNames, name) else { return nil }
-        let advice =
-            isForLoopback
-            ? "open the address that etcdctl has printed"
-            : "open it by an IP address or with TLS, or start the server with --host-whitelist '*,\(name)'"
-        let text = "the console is not served under the host name \"\(name)\": \(advice)\n"
-        return PlainAnswer(status: 421, headers: [("Content-Type", "text/plain; charset=utf-8")], body: Bytes(text))
+        guard isForLoopback else { return isSecure || address != nil ? nil : sites.refusal(ofHostName: name) }
+        return SiteRules.misdirected("the console is not served under the host name \"\(name)\": open the address that etcdctl has printed")
     }
 
     /// Another site may link to the console, and load none of its files.

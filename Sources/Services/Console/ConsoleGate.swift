@@ -28,7 +28,7 @@ package final class ConsoleGate: RequestGate {
         self.settings = settings
         self.gateway = gateway
         self.next = next
-        rules = BrowserRules(settings)
+        rules = BrowserRules(settings, gateway.sites)
     }
 
     /// The request is for the console.

@@ -21,8 +21,6 @@ package struct ConsoleSettings: Sendable {
     package var bodyLimitV2: BodyLimit?
     /// The user as whom the server itself makes all calls; empty where the page logs in.
     package var user = ""
-    /// Names under which the console may be opened without TLS, beside `localhost` and IP addresses.
-    package var hostNames: [String] = []
     /// For a server that calls with credentials of its own. Its API then needs a session, and its host must be a loopback address.
     package var sessions: ConsoleSessions?
     /// Nil: there is no cluster behind this console.

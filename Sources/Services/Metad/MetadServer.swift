@@ -63,7 +63,8 @@ struct MetadServer {
     ) throws(StartError) -> HTTPServer {
         let group = ServerGroup()
         group.register(in: metrics.registry, listener: name, limits)
-        let server = HTTPServer(loop: delegate.loop, limits: limits, group: group, http: api, gate: SiteGate.ofEnvironment(), delegate: delegate)
+        let gate: SiteGate = .ofEnvironment(hasStatusPages: api is ManageAPI)
+        let server = HTTPServer(loop: delegate.loop, limits: limits, group: group, http: api, gate: gate, delegate: delegate)
         for listener in try Listeners.open(url, Socket.ListenOptions(), nil, flag: flag) {
             do throws(SystemError) { try server.serve(listener) } catch { throw StartError("\(error)") }
         }

@@ -5,6 +5,7 @@ import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
 import EtcdPlatform
+import Gateway
 import Service
 
 /// A proxy for requests: its listeners, and the loop that serves them.
@@ -69,8 +70,7 @@ struct ProxyServer {
             group.register(in: metrics.registry, listener: "clients", limits)
             scraperGroup.register(in: metrics.registry, listener: "metrics", scraperLimits)
             let delegate = LoggingDelegate(loop, logger)
-            let gate: ProxyGate = ProxyGate(
-                settings.gateway, console: settings.console, members: MemberVerdicts(forwarding, dialer), named: settings.namedSites)
+            let gate: ProxyGate = ProxyGate(settings.gateway, console: settings.console, members: MemberVerdicts(forwarding, dialer))
             if settings.isUpstreamHTTPProxy { gate.jsonSeries = CountedTranslation.Series(forwarding.metrics) }
             if settings.mayForwardJSON { gate.forwardsJSON = { directory.lacksGRPC } }
             let console = consoleSettings(channel.configuration, directory, dialer).map { ConsolePages($0, loop: loop, next: pages) }
@@ -83,7 +83,7 @@ struct ProxyServer {
             let pagesForScrapers = ProxyPages(settings, metrics, reverse(), isForScrapers: true)
             let scrapers = HTTPServer(
                 loop: loop, limits: scraperLimits, group: scraperGroup, http: pagesForScrapers,
-                gate: settings.scraperSites.map(SiteGate.init), delegate: delegate)
+                gate: SiteGate(settings.gateway.sites), delegate: delegate)
             pagesForScrapers.server = scrapers
             if settings.isUpstreamCommand, settings.mode == .grpc {
                 pages.readCheck = ReadHealthCheck(channel, directory, metrics.registry)

@@ -99,14 +99,10 @@ package enum ProxyFlags {
         CommandFlag("enable-ui", nil, .bool, "false", "serve the console for browsers at /ui; also ETCD_PROXY_ENABLE_UI"),
         CommandFlag(
             "ui-read-only", nil, .bool, "false", "reject all changes made in the console; the API is not affected; also ETCD_PROXY_UI_READ_ONLY"),
+        CommandFlag("host-whitelist", nil, .strings, "", "host names that browsers may use without TLS; also ETCD_PROXY_HOST_WHITELIST"),
         CommandFlag(
-            "host-whitelist", nil, .strings, "*",
-            "host names for HTTP requests without TLS (not given: those that the members allow); also ETCD_PROXY_HOST_WHITELIST"),
-        CommandFlag(
-            "cors", nil, .strings, "*", "origins of web pages that may send requests (not given: those that the members allow); also ETCD_PROXY_CORS"),
-        CommandFlag(
-            "refuse-foreign-sites", nil, .bool, "false",
-            "reject web origins and public host names that are not listed; --enable-ui does so for browsers; also ETCD_PROXY_REFUSE_FOREIGN_SITES"),
+            "cors", nil, .strings, "", "origins of web pages that may send requests (not given: those that the members list); also ETCD_PROXY_CORS"),
+        CommandFlag("refuse-foreign-sites", nil, .bool, "true", "without effect: web pages of other sites are always rejected", isHidden: true),
     ]
 
     /// `given`, with the flags that only the environment sets. The gateway

@@ -36,12 +36,9 @@ extension ProxySettings {
         relay.isReadOnly = role.isReadOnly
         relay.sharesWork = false
         gateway = GatewaySettings(
-            isEnabled: flags.enableGRPCGateway, corsOrigins: flags.corsOrigins, hostWhitelist: flags.hostWhitelist,
-            pageAccessV2: PageAccessV2(namesAllOrigins: flags.namesAllOrigins, isV2Requested: true))
-        name(
-            SiteRules(cors: flags.givenOrigins, hostWhitelist: flags.givenHosts, ownNames: flags.knownHostNames),
-            scope: SiteRules.Scope(refusesForeignSites: flags.refusesForeignSites, hasConsole: flags.enableUI))
-        if flags.enableUI { enableConsole(isReadOnly: flags.isUIReadOnly, hostNames: flags.knownHostNames) }
+            isEnabled: flags.enableGRPCGateway,
+            sites: SiteRules(cors: flags.corsOrigins, hostWhitelist: flags.hostWhitelist, ownNames: flags.clientHostNames))
+        if flags.enableUI { enableConsole(isReadOnly: flags.isUIReadOnly) }
         limits.messageBytesMax = flags.maxRequestBytes + 524_288
         leavesSizeToMembers = true
         let unlimited: Interval = .seconds(365 * 86_400)

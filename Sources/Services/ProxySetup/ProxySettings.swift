@@ -28,10 +28,6 @@ package struct ProxySettings: Sendable {
     package var members: MemberSource
     package var relay = RelaySettings()
     package var gateway = GatewaySettings()
-    /// What `--cors` and `--host-whitelist` name.
-    package var namedSites: SiteRules = SiteRules(cors: [], hostWhitelist: [])
-    /// The rules at the listeners for metrics; nil: there are none.
-    package var scraperSites: SiteRules?
     /// Nil: there is none.
     package var console: ConsoleSettings?
     package var times = ForwardingTimes()
@@ -98,34 +94,21 @@ package struct ProxySettings: Sendable {
             relay.isReadOnly = flags.bool("readonly")
             relay.sharesWork = false
         }
-        func given(_ name: String) -> [String] { flags.isSet(name) ? flags.list(name).map(\.withoutOuterWhitespace) : [] }
-        let (origins, hosts): ([String], [String]) = (given("cors"), given("host-whitelist"))
-        gateway.corsOrigins = origins.contains("*") ? [] : origins
-        gateway.hostWhitelist = hosts.contains("*") ? [] : hosts
         let advertised = relay.advertisedAddress
         let advertisedHost = (try? TransportURL(advertised))?.host ?? HostAndPort(advertised[...])?.host ?? url.host
-        let names: [String] = [url.host, advertisedHost] + hosts.filter { $0 != "*" }
-        name(
-            SiteRules(cors: origins, hostWhitelist: hosts, ownNames: names),
-            scope: SiteRules.Scope(refusesForeignSites: flags.bool("refuse-foreign-sites"), hasConsole: flags.bool("enable-ui")))
+        gateway.sites = SiteRules(
+            cors: flags.list("cors").map(\.withoutOuterWhitespace), hostWhitelist: flags.list("host-whitelist").map(\.withoutOuterWhitespace),
+            ownNames: [url.host, advertisedHost])
         if mode == .grpc, !isUpstreamCommand, !flags.isSet("advertise-client-url") { relay.advertise(listener: url) }
-        if flags.bool("enable-ui") { enableConsole(isReadOnly: flags.bool("ui-read-only"), hostNames: names) }
-    }
-
-    /// Requires the origins in `gateway`. A list of them holds for every request: the members may be of the official etcd, which takes forms from all.
-    mutating func name(_ sites: SiteRules, scope: SiteRules.Scope?) {
-        (namedSites, scraperSites) = (sites, scope.map(sites.applied))
-        gateway.sites = scraperSites ?? (gateway.corsOrigins.isEmpty ? nil : sites)
-        if scope == nil { gateway.sites?.hostNames = nil }
+        if flags.bool("enable-ui") { enableConsole(isReadOnly: flags.bool("ui-read-only")) }
     }
 
     /// Requires the settings of the relay.
-    mutating func enableConsole(isReadOnly: Bool, hostNames: [String]) {
+    mutating func enableConsole(isReadOnly: Bool) {
         var console = ConsoleSettings(servedBy: .proxy, name: listenURLs.first?.address ?? "", isReadOnly: isReadOnly || relay.isReadOnly)
         // The keys of the v2 API are outside of every namespace.
         console.hasV2 = relay.namespace.isEmpty
         console.hasNamespace = !relay.namespace.isEmpty
-        console.hostNames = hostNames
         self.console = console
     }
 

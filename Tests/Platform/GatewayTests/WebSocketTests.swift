@@ -124,9 +124,9 @@ import Testing
     @Test func `a page of another site gets a WebSocket only if --cors names it`() throws {
         for (origin, settings, status) in [
             ("http://evil.example", GatewaySettings(), 403), ("http://member:2379", GatewaySettings(), 101),
-            ("http://good.example", GatewaySettings(corsOrigins: ["http://good.example"]), 101),
-            ("http://evil.example", GatewaySettings(corsOrigins: ["http://good.example"]), 403),
-            ("http://member:2379", GatewaySettings(hostWhitelist: ["localhost"]), 421),
+            ("http://good.example", GatewaySettings(sites: SiteRules(cors: ["http://good.example"])), 101),
+            ("http://evil.example", GatewaySettings(sites: SiteRules(cors: ["http://good.example"])), 403),
+            ("http://member:2379", GatewaySettings(sites: SiteRules(hostWhitelist: ["localhost"])), 421),
         ] {
             let fixture = try Fixture(settings)
             open(fixture, "Origin: \(origin)\r\nContent-Type: application/json\r\n")

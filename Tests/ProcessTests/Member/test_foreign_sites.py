@@ -22,9 +22,11 @@ KEY = json.dumps({"key": "YQ=="}).encode()
 # All that a page can send, with and without asking first.
 REQUESTS = [
     ("OPTIONS", "/v3/kv/put", None, {}), ("POST", "/v3/kv/put", KEY, JSON), ("POST", "/v3/kv/put", KEY, {"Content-Type": "text/plain"}),
-    ("POST", "/v3beta/kv/put", KEY, FORM), ("POST", "/v2/keys/dir", b"value=1", FORM), ("GET", "/v2/keys/", None, {}), ("GET", "/metrics", None, {}),
-    ("GET", "/version", None, {}),
+    ("POST", "/v3beta/kv/put", KEY, FORM), ("POST", "/v2/keys/dir", b"value=1", FORM), ("GET", "/v2/keys/", None, {}),
+    ("GET", "/debug/vars", None, {}),
 ]
+BROWSER = {"User-Agent": "Mozilla/5.0"}
+STRANGERS = [{"Origin": FOREIGN}, {"Host": "any.test"} | BROWSER]
 CONTAINERS = ["proxy", "etcd-etcd0-1:2379", "etcd0.etcd_default", "host.docker.internal", "etcd.svc.local", "localhost", "[::1]:1", "10.0.0.1"]
 
 
@@ -65,7 +67,9 @@ def closed():
 
 @pytest.fixture(scope="module")
 def plain():
-    with Server(paths.OURS, security=False) as member:
+    metrics = f"http://127.0.0.1:{free_port()}"
+    with Server(paths.OURS, flags=["--listen-metrics-urls", metrics], security=False) as member:
+        member.metrics_url = metrics + "/metrics"
         yield member.start()
 
 
@@ -75,21 +79,17 @@ def test_only_what_a_closed_member_names_gets_in_by_any_way(closed, way):
         server = closed if way == "member" else serving(stack.enter_context(before(closed, way)).start())
         assert statuses(server, {"Origin": FOREIGN}) == statuses(server, {"Origin": "null"}) == {403}
         assert statuses(server, {"Sec-Fetch-Site": "same-site"}) == {403}
-        assert statuses(server, rebound("foreign.test")) == statuses(server, {"Host": "foreign.test"}) == statuses(server, rebound("nas")) == {421}
+        assert statuses(server, rebound("foreign.test")) == statuses(server, {"Host": "foreign.test"} | BROWSER) == {421}
+        assert statuses(server, rebound("nas")) == {421}
         assert statuses(server, {"Origin": GOOD}) == {200}
         assert http(server.endpoint + "/v3/kv/put", "OPTIONS", None, {"Origin": GOOD})[1]["Access-Control-Allow-Origin"] == GOOD
-        for host in [*CONTAINERS, "Good.test:2379", "a.wild.test"]:
+        for host in CONTAINERS:
             assert statuses(server, {"Host": host}) == {200}, host
+        # A proxy for requests has host names of its own.
+        for host in ("Good.test:2379", "a.wild.test"):
+            assert statuses(server, rebound(host)) == ({200} if way in ("member", "gateway") else {421}), host
         with WebSocket(server, "/v3/watch", rebound("proxy:2379")) as of_library:
             assert of_library.status == 101
-
-
-@pytest.fixture(scope="module")
-def with_console():
-    metrics = f"http://127.0.0.1:{free_port()}"
-    with Server(paths.OURS, flags=["--enable-ui", "--listen-metrics-urls", metrics], security=False) as member:
-        member.metrics_url = metrics + "/metrics"
-        yield member.start()
 
 
 def check_that_only_browsers_are_refused(server: Server) -> None:
@@ -100,12 +100,29 @@ def check_that_only_browsers_are_refused(server: Server) -> None:
         assert of_library.status == 101
     assert statuses(server, rebound("any.test")) == statuses(server, {"Host": "any.test", "User-Agent": "Mozilla/5.0"}) == {421}
     assert statuses(server, {"Origin": FOREIGN}) == {403}
+    for path in ("/health", "/readyz", "/version", "/metrics"):
+        for fields in STRANGERS:
+            status, headers, _ = http(server.endpoint + path, headers=fields)
+            assert status == 200 and "Access-Control-Allow-Origin" not in headers, (path, fields)
 
 
 @pytest.mark.parametrize("way", ["member", "grpc", "http", "gateway", "etcd grpc-proxy", "etcd --proxy"])
-def test_the_console_of_a_member_keeps_out_no_program(with_console, way):
+def test_by_default_only_browsers_are_kept_out(plain, way):
     with contextlib.ExitStack() as stack:
-        check_that_only_browsers_are_refused(with_console if way == "member" else serving(stack.enter_context(before(with_console, way)).start()))
+        check_that_only_browsers_are_refused(plain if way == "member" else serving(stack.enter_context(before(plain, way)).start()))
+
+
+def test_a_proxy_keeps_pages_from_an_official_member_that_allows_all():
+    with Server(paths.REFERENCE, flags=["--enable-v2"], security=False) as member, before(member.start(), "grpc") as proxy:
+        assert statuses(serving(proxy.start()), {"Origin": FOREIGN}) == {403} and statuses(proxy, rebound("any.test")) == {421}
+
+
+@pytest.mark.parametrize("path", ["/members", "/raft", "/raft/snapshot"])
+def test_the_peer_port_refuses_pages_also_if_cors_lists_them(closed, path):
+    method, body = ("GET", None) if path == "/members" else ("POST", b"message")
+    asked = ({"Origin": GOOD}, rebound("any.test"))
+    assert [http(closed.peer_url + path, method, body, fields)[0] for fields in asked] == [403, 421]
+    assert http(closed.peer_url + "/members", headers={"Host": "any.test"})[0] == 200
 
 
 @pytest.mark.parametrize("mode", ["grpc", "http", "etcd grpc-proxy", "etcd --proxy"])
@@ -115,23 +132,18 @@ def test_the_console_of_a_proxy_keeps_out_no_program(plain, mode):
         assert http(proxy.endpoint + "/ui/", headers={"Host": "any.test"})[0] == 421
 
 
-def test_a_console_keeps_out_no_scraper(with_console):
+def test_the_listeners_for_metrics_keep_out_no_scraper(plain):
     metrics = f"http://127.0.0.1:{free_port()}"
-    with before(with_console, "grpc", "--enable-ui", "--metrics-addr", metrics) as proxy:
+    with before(plain, "grpc", "--metrics-addr", metrics) as proxy:
         serving(proxy.start())
-        for url in (with_console.metrics_url, metrics + "/metrics"):
-            assert [http(url, headers={"Host": "any.test", "User-Agent": agent})[0] for agent in ("Prometheus/2", "Mozilla/5.0")] == [200, 421]
+        for url in (plain.metrics_url, metrics + "/metrics"):
+            assert [http(url, headers=fields)[0] for fields in STRANGERS] == [200, 200]
+            assert [http(url, "POST", b"", fields)[0] for fields in STRANGERS] == [403, 421]
 
 
-def test_a_name_of_the_proxy_opens_its_console_unless_the_members_are_closed(with_console, closed):
-    for member, status in ((with_console, 200), (closed, 421)):
-        with before(member, "grpc", "--enable-ui", "--host-whitelist=*,own.test") as proxy:
-            assert http(serving(proxy.start()).endpoint + "/ui/", headers=rebound("own.test") | {"User-Agent": "Mozilla/5.0"})[0] == status
-
-
-def test_a_listener_for_metrics_refuses_them_too(closed):
-    asked = ({"Host": "etcd0:2381"}, {"Host": "foreign.test"}, {"Origin": FOREIGN})
-    assert [http(closed.metrics_url, headers=fields)[0] for fields in asked] == [200, 421, 403]
+def test_a_name_of_the_proxy_opens_its_console(plain):
+    with before(plain, "grpc", "--enable-ui", "--host-whitelist=*,own.test") as proxy:
+        assert http(serving(proxy.start()).endpoint + "/ui/", headers=rebound("own.test") | BROWSER)[0] == 200
 
 
 def test_another_site_may_link_to_the_console_and_load_nothing_of_it(closed):
@@ -147,19 +159,22 @@ def test_a_star_names_all():
     with Server(paths.OURS, flags=["--enable-ui", "--cors=*", "--host-whitelist=*"], security=False) as member:
         assert http(member.start().endpoint + "/v3/kv/put", "POST", KEY, JSON | {"Origin": FOREIGN, "Host": "any.test"})[0] == 200
         assert http(member.endpoint + "/ui/", headers={"Host": "any.test"})[0] == 421
+        with before(member, "grpc") as proxy:
+            assert statuses(serving(proxy.start()), {"Origin": FOREIGN}) == {200}
 
 
 @pytest.mark.parametrize("mode", ["grpc", "http", "etcd --proxy"])
-def test_a_proxy_refuses_them_before_a_member_that_would_not(plain, mode):
+def test_the_lists_of_a_proxy_are_enough_before_members_without_any(plain, mode):
     with before(plain, mode, "--refuse-foreign-sites", "--cors", GOOD, "--host-whitelist", "*,good.test") as proxy:
-        assert statuses(serving(proxy.start()), {"Origin": FOREIGN}) == {403} and statuses(proxy, {"Host": "foreign.test"}) == {421}
-        assert http(proxy.endpoint + "/v3/kv/put", "POST", KEY, JSON | {"Origin": GOOD, "Host": "good.test"})[0] == 200
+        assert statuses(serving(proxy.start()), {"Origin": FOREIGN}) == {403} and statuses(proxy, rebound("foreign.test")) == {421}
+        assert statuses(proxy, {"Origin": GOOD} | BROWSER) == statuses(proxy, {"Host": "good.test"} | BROWSER) == {200}
+        assert http(proxy.endpoint + "/v2/keys/", headers={"Origin": GOOD})[1]["Access-Control-Allow-Origin"] == GOOD
 
 
-def test_without_any_setting_programs_use_any_name_and_a_variable_limits_pages(plain):
+def test_a_variable_lists_the_pages_of_a_proxy(plain):
     with before(plain, "grpc") as proxy:
         proxy.environment["ETCD_PROXY_CORS"] = GOOD
-        assert statuses(serving(proxy.start()), {"Host": "etcd.example.com"}) == {200} and statuses(proxy, {"Origin": FOREIGN}) == {403}
+        assert statuses(serving(proxy.start()), {"Origin": GOOD}) == {200} and statuses(proxy, {"Origin": FOREIGN}) == {403}
 
 
 def test_the_lists_of_an_official_member_hold_and_so_do_those_after_its_restart():
@@ -179,9 +194,9 @@ def test_the_lists_of_an_official_member_hold_and_so_do_those_after_its_restart(
 
 def test_members_with_tls_judge_the_host_names_of_a_proxy_without():
     with contextlib.closing(Authority()) as authority:
-        with Server(paths.OURS, flags=["--enable-ui"], security=Security(authority, authority.issue("m"))) as member:
+        with Server(paths.OURS, flags=["--host-whitelist=127.0.0.1"], security=Security(authority, authority.issue("m"))) as member:
             with before(member.start(), "grpc", "--cacert", str(authority.certificate)) as proxy:
-                assert statuses(serving(proxy.start()), rebound("foreign.test")) == {421}
+                assert http(serving(proxy.start()).endpoint + "/v3/kv/range", "POST", KEY, {"Host": "foreign.test"})[0] == 421
 
 
 @pytest.mark.parametrize("protocol", ["--http1.1", "--http2", "--http2-prior-knowledge"])
@@ -204,8 +219,8 @@ def test_a_page_is_not_served_while_no_member_answers_and_its_client_may_leave()
             assert not is_readable(leaving, 0)
         status, _, text = http(proxy.endpoint + "/v3/kv/put", "OPTIONS", None, {"Origin": FOREIGN})
         assert status == 503 and "no member tells" in text
-        with WebSocket(proxy, "/v3/watch", rebound("rebound.example.com")) as watching:
-            assert watching.status == 503
+        with WebSocket(proxy, "/v3/watch", rebound("rebound.example.com") | BROWSER) as watching:
+            assert watching.status == 421
 
 
 @pytest.mark.parametrize("program", ["metad", "discovery", "backup"])
@@ -217,11 +232,25 @@ def test_the_other_services_read_the_members_variables(plain, program, tmp_path)
             "backup": [paths.BACKUP, f"--listen-urls={service.endpoint}", f"--endpoints={plain.endpoint}", f"--to={tmp_path}"],
         }[program]
         service.arguments = lambda: list(map(str, words))
-        service.environment |= {"ETCD_REFUSE_FOREIGN_SITES": "true", "ETCD_HOST_WHITELIST": "*,proxy, good.test"}
+        service.environment |= {"ETCD_HOST_WHITELIST": "*,proxy, good.test"}
+        service.spawn()
+
+        def ask(path, fields):
+            with contextlib.suppress(OSError):
+                return http(service.endpoint + path, headers=fields)[0]
+        until(lambda: ask("/metrics", {}) == 200, service.log_tail)
+        assert [ask("/metrics", fields) for fields in STRANGERS] == [200, 200]
+        assert [ask("/v1/data", fields) for fields in STRANGERS] == [403, 421]
+        assert ask("/v1/data", rebound("good.test")) == ask("/v1/data", {"Host": "any.test"}) == ask("/v1/data", {})
+
+
+def test_no_path_of_the_metadata_is_open_to_pages():
+    with Server(paths.METAD, security=False) as service:
+        service.arguments = lambda: [str(paths.METAD), "--backend=local", f"--listen={service.address}", f"--listen_manage=127.0.0.1:{free_port()}"]
         service.spawn()
 
         def ask(fields):
             with contextlib.suppress(OSError):
-                return http(service.endpoint + "/metrics", headers=fields)[0]
-        until(lambda: ask({}) == 200, service.log_tail)
-        assert [ask({"Host": program}), ask({"Host": "good.test"}), ask({"Host": "foreign.test"}), ask({"Origin": FOREIGN})] == [200, 200, 421, 403]
+                return http(service.endpoint + "/version", headers=fields)[0]
+        until(lambda: ask({}), service.log_tail)
+        assert [ask(fields) for fields in STRANGERS] == [403, 421]

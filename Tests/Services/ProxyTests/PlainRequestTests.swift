@@ -96,10 +96,10 @@ import Testing
     }
 
     @Test func `the v2 API too is served under the allowed names alone`() throws {
-        let setup = try Setup(GatewaySettings(hostWhitelist: ["member"]))
+        let setup = try Setup(GatewaySettings(sites: SiteRules(hostWhitelist: ["member"])))
         for path in ["/v2/keys/a", "/version"] { #expect(try setup.ask("GET", path) == 421) }
         #expect(setup.member.requests.isEmpty)
-        #expect(try Setup(GatewaySettings(hostWhitelist: ["proxy"])).ask("GET", "/v2/keys/a") == 200)
+        #expect(try Setup(GatewaySettings(sites: SiteRules(hostWhitelist: ["proxy"]))).ask("GET", "/v2/keys/a") == 200)
     }
 
     @Test func `one client cannot take all connections to members`() throws {

@@ -77,8 +77,7 @@ final class ClientLoop: TurnHandler, HTTPServerDelegate {
         let pages = PageService(routes(pageQuestions), onClosed: pageQuestions.closed)
         let isForClients = audience == .clients
         let json = isForClients ? Gateway(gateway) : nil
-        var (gate, http): ((any RequestGate)?, any HTTPService) = (json, pages)
-        if !isForClients { gate = gateway.sites.map(SiteGate.init) }
+        var (gate, http): (any RequestGate, any HTTPService) = (json ?? SiteGate(gateway.sites), pages)
         var consolePages: ConsolePages?
         if let console, let json {
             let own = ConsolePages(console, loop: loop, next: pages)

@@ -41,7 +41,8 @@ final class MemberConsole: TimerHandler {
         settings.member = .init(
             id: metrics.memberID.rawValue, clusterID: clusterID.rawValue, pagesURL: pages.url, view: { Self.view(status.value) },
             metrics: { metrics.registry.exposition() })
-        if !pages.isTLS, let name = flags.hostWhitelist.first(where: { !$0.isEmpty }), let port = pages.address.port {
+        let listedName: String? = flags.hostWhitelist.contains("*") ? nil : flags.hostWhitelist.first { !$0.isEmpty }
+        if !pages.isTLS, let name = listedName, let port = pages.address.port {
             settings.member?.pagesHost = HostAndPort(name, port).urlText
         }
         desk = ClusterDesk(settings)

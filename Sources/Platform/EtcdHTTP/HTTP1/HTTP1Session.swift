@@ -172,7 +172,7 @@ final class HTTP1Session {
 
     private func beginAdmitted(_ stream: ServerStream) -> Bool {
         if request.upgradesToWebSocket, stream.kind == .translatedStreaming { return openWebSocket(stream) }
-        if request.body != .length(0), let uploads = server.uploads {
+        if request.body != .length(0), stream.answer == nil, let uploads = server.uploads {
             stream.isBodyStreamed = uploads.takesBody(of: stream.head.text(stream.head.path))
         }
         switch request.body {

@@ -6,7 +6,7 @@ extension HTTPServer {
     /// A plain request's head is complete.
     func admit(_ stream: ServerStream) {
         stream.wasPlain = true
-        guard let gate, let connection = stream.connection, connection.traffic != .grpc else { return }
+        guard let connection = stream.connection, connection.traffic != .grpc else { return }
         let admission = gate.admit(stream.head, isSecure: connection.isSecure)
         if let wait = admission.wait {
             stream.awaitsGate = true

@@ -14,7 +14,7 @@ package final class HTTPServer: TurnHandler, TimerHandler {
     let grpc: (any GRPCService)?
     let http: (any HTTPService)?
     let uploads: (any HTTPUploadService)?
-    let gate: (any RequestGate)?
+    let gate: any RequestGate
     let delegate: (any HTTPServerDelegate)?
     let counters: HTTPCounters
     package let calls: CallCounters
@@ -142,7 +142,7 @@ package final class HTTPServer: TurnHandler, TimerHandler {
     package init(
         loop: EventLoop, limits: HTTPLimits = HTTPLimits(), group: ServerGroup = ServerGroup(), counters: HTTPCounters = HTTPCounters(),
         calls: CallCounters? = nil, tracer: CallTracer? = nil, grpc: (any GRPCService)? = nil, http: (any HTTPService)? = nil,
-        uploads: (any HTTPUploadService)? = nil, gate: (any RequestGate)? = nil, delegate: (any HTTPServerDelegate)? = nil
+        uploads: (any HTTPUploadService)? = nil, gate: any RequestGate = SiteGate(), delegate: (any HTTPServerDelegate)? = nil
     ) {
         self.loop = loop
         self.group = group

@@ -20,16 +20,32 @@ package struct RequestSource: Hashable, Sendable {
         let agent: String = head.text(of: "user-agent") ?? ""
         // Libraries for WebSockets name an origin too.
         let isOfLibrary: Bool = head.asksForWebSocket && !agent.hasPrefix("Mozilla/")
-        isOfPage = origin != nil && !isOfLibrary || site != nil
+        // Sec-Fetch-Mode alone is no sign, because Node.js sends it.
+        isOfPage = origin != nil && !isOfLibrary || site != nil || head.text(of: "sec-fetch-dest") != nil
         // PowerShell and monitoring services begin their names as browsers do.
         isOfBrowser = isOfPage || agent.hasPrefix("Mozilla/") && !agent.contains("PowerShell/") && !agent.contains("(compatible;")
+    }
+
+    /// False for nearly all requests of programs. It makes no strings.
+    static func mayBeOfBrowser(_ head: borrowing RequestHead) -> Bool {
+        for field in head.fields {
+            let (name, value) = (head.span(field.name), head.span(field.value))
+            if name.equals("origin") || name.equals("sec-fetch-site") || name.equals("sec-fetch-dest") { return true }
+            if name.equals("user-agent"), value.byteCount >= 8, value._extracting(unchecked: 0, count: 8).equals("Mozilla/") { return true }
+        }
+        return false
+    }
+
+    /// Whether a header field is one by which a browser is known. `name` is in lower case.
+    package static func isSignOfBrowser(name: String, value: String) -> Bool {
+        name == "origin" || name.hasPrefix("sec-fetch-") || name == "user-agent" && value.hasPrefix("Mozilla/")
     }
 
     /// In lower case, without the port.
     package var hostName: String { Self.withoutPort(host).lowercased() }
 
     /// A page of another site has sent it. `site` counts first: it is also right behind a reverse proxy that changes the host.
-    package var isForeign: Bool { site.map { $0 != "same-origin" && $0 != "none" } ?? Self.isForeign(origin, to: host, site: nil) }
+    package var isForeign: Bool { site.map { $0 != "same-origin" && $0 != "none" } ?? Self.isForeign(origin, to: host) }
 
     /// Nobody outside can make the host name lead to this server (DNS rebinding). That holds for addresses and `localhost`. Names that public
     /// DNS cannot have, such as those of containers, count only for programs: another machine of the local network may answer for them.
@@ -50,8 +66,26 @@ package struct RequestSource: Hashable, Sendable {
 
     package static func name(ofPage origin: String?) -> String { origin.map { "a web page of \($0)" } ?? "a web page of another site" }
 
-    package static func isForeign(_ origin: String?, to host: String, site: String?) -> Bool {
-        guard let origin else { return site == "cross-site" || site == "same-site" }
+    /// Whether the owner of the connection has sent the request for itself. A browser shows its certificate for the requests of any page, also of
+    /// those that `--cors` names, and a reverse proxy shows its own for all of its clients (CVE-2018-16886).
+    package static func isOfConnectionOwner(_ head: borrowing RequestHead) -> Bool {
+        guard head.text(of: "x-forwarded-for") == nil, head.text(of: "forwarded") == nil, head.text(of: "via") == nil else { return false }
+        let source: RequestSource = RequestSource(head)
+        // A certificate comes only with TLS, so a page without it has another origin.
+        guard source.origin?.hasPrefix("http://") != true else { return false }
+        guard source.origin == nil, source.site == nil else { return !source.isForeign && !isForeign(source.origin, to: source.host) }
+        // Old browsers post a form without naming its page.
+        return head.text(of: "user-agent")?.hasPrefix("Mozilla/") != true || !isSentUnasked(head.text(of: "content-type"))
+    }
+
+    /// The content types of Fetch's "CORS-safelisted request-header". A request without a content type is treated the same.
+    private static func isSentUnasked(_ contentType: String?) -> Bool {
+        let type: String = (contentType ?? "").prefix { $0 != ";" }.filter { $0 != " " && $0 != "\t" }.lowercased()
+        return ["", "application/x-www-form-urlencoded", "multipart/form-data", "text/plain"].contains(type)
+    }
+
+    private static func isForeign(_ origin: String?, to host: String) -> Bool {
+        guard let origin else { return false }
         for scheme in ["http://", "https://"] where origin.hasPrefix(scheme) {
             return origin.dropFirst(scheme.utf8.count).lowercased() != host.lowercased()
         }

@@ -1,83 +1,98 @@
 import EtcdBase
 
-/// The web pages and host names that an operator has named. All others are refused, whatever the path. gRPC calls are not looked at: no browser
-/// makes one without a preflight request, or without TLS.
+/// Keeps the pages of other sites away from a server, unless the operator has listed them. These rules hold at every listener of every program.
+///
+/// A page can send requests to any address that its browser reaches (CVE-2018-1098). It can also have its own host name point to the server, so
+/// that the browser takes both for one site (DNS rebinding, CVE-2018-1099). gRPC calls are not looked at: no browser makes one without a
+/// preflight request, or without TLS.
 package struct SiteRules: Sendable {
-    /// Whose host names are checked.
-    package enum Scope: Sendable {
-        case browsers, all
-
-        /// From `--refuse-foreign-sites` and `--enable-ui`; nil without both.
-        package init?(refusesForeignSites: Bool, hasConsole: Bool) {
-            guard refusesForeignSites || hasConsole else { return nil }
-            self = refusesForeignSites ? .all : .browsers
-        }
-    }
-
-    private var scope: Scope = .all
     /// Nil: all.
     package var origins: [String]?
-    /// Beside the local ones (`RequestSource.hasLocalHost`), in lower case. Nil: all.
-    package var hostNames: [String]?
+    /// The names under which browsers are served without TLS, beside addresses and `localhost`. In lower case.
+    private let hostNames: [String]
+    private let allowsAllHosts: Bool
+    /// As in etcd, a `--host-whitelist` without a star also limits programs. Empty: there is no such list.
+    private let onlyHosts: [String]
+    /// False where the paths are the users' own, so that `/version` may hold data.
+    package var hasStatusPages: Bool = true
 
     /// `cors` and `hostWhitelist`: as they were given, so empty by default. `ownNames`: those of the server's URLs.
     ///
-    /// A star names all hosts only if it stands alone. Beside names, it lifts no more than etcd's own check.
-    package init(cors: [String], hostWhitelist: [String], ownNames: [String] = []) {
-        origins = cors.contains("*") ? nil : cors
-        let namesAll: Bool = !hostWhitelist.isEmpty && hostWhitelist.allSatisfy { $0 == "*" }
-        hostNames = namesAll ? nil : (ownNames + hostWhitelist).map { $0.lowercased() }
+    /// A star allows all hosts only if it stands alone. Beside names, it lifts no more than etcd's own check.
+    package init(cors: [String] = [], hostWhitelist: [String] = [], ownNames: [String] = []) {
+        let hosts: [String] = hostWhitelist.filter { !$0.isEmpty }.map { $0.lowercased() }
+        origins = cors.contains("*") ? nil : cors.filter { !$0.isEmpty }
+        hostNames = ownNames.map { $0.lowercased() } + hosts
+        allowsAllHosts = !hosts.isEmpty && hosts.allSatisfy { $0 == "*" }
+        onlyHosts = hosts.contains("*") ? [] : hosts
     }
 
-    package func applied(to scope: Scope) -> SiteRules {
-        var rules: SiteRules = self
-        rules.scope = scope
-        return rules
+    /// Nil for a program's request, and for one that the rules allow.
+    package func refusal(ofBrowser head: borrowing RequestHead, isSecure: Bool) -> PlainAnswer? {
+        guard RequestSource.mayBeOfBrowser(head), !isStatusRequest(head) else { return nil }
+        let source: RequestSource = RequestSource(head)
+        // A listed page has its own host name in its origin, so it has rebound none.
+        guard let origins, !origins.contains(where: { $0 == source.origin }) else { return nil }
+        if source.isForeign { return Self.refusal(ofPage: source) }
+        // With TLS, a foreign name lacks the certificate.
+        guard !isSecure, !allowsAllHosts, source.isOfBrowser, !source.hasLocalHost else { return nil }
+        return refusal(ofHostName: source.hostName)
     }
 
-    package func refusal(of source: RequestSource, isSecure: Bool) -> PlainAnswer? {
-        (isSecure ? nil : refusal(ofHost: source)) ?? refusal(ofPage: source)
-    }
-
-    /// For requests without TLS. With it, a foreign name lacks the certificate.
-    package func refusal(ofHost source: RequestSource) -> PlainAnswer? {
-        guard let hostNames, scope == .all || source.isOfBrowser, !source.hasLocalHost else { return nil }
-        let name: String = source.hostName
-        guard !Self.names(hostNames, name) else { return nil }
-        let text: String =
+    /// For a browser without TLS, under a name that is no address.
+    package func refusal(ofHostName name: String) -> PlainAnswer? {
+        // `*.example.com` stands for all names below that domain.
+        guard !hostNames.contains(where: { $0 == name || $0.hasPrefix("*.") && name.hasSuffix($0.dropFirst()) }) else { return nil }
+        return Self.misdirected(
             "the host name \"\(name)\" is not known here: use an IP address or TLS, or start the server with --host-whitelist '*,\(name)' "
-            + "(with Docker Compose: ETCD_HOSTS=\(name))\n"
-        return PlainAnswer(
-            status: 421, headers: [("Content-Type", "text/plain; charset=utf-8"), ("X-Content-Type-Options", "nosniff")], body: Bytes(text))
+                + "(the variable is ETCD_HOST_WHITELIST; with Docker Compose: ETCD_HOSTS=\(name))")
     }
 
-    /// `*.example.com` stands for all names below that domain.
-    package static func names(_ hostNames: [String], _ name: String) -> Bool {
-        hostNames.contains { $0 == name || $0.hasPrefix("*.") && name.hasSuffix($0.dropFirst()) }
+    /// etcd's check of `--host-whitelist`, for requests without TLS to a port for clients.
+    package func refusal(ofUnlistedHost head: borrowing RequestHead) -> PlainAnswer? {
+        guard !onlyHosts.isEmpty else { return nil }
+        let name: String = RequestSource(head).hostName
+        guard !onlyHosts.contains(name) else { return nil }
+        return Self.misdirected(
+            "the host name \"\(name)\" is not one of --host-whitelist (\(onlyHosts.joined(separator: ","))): add it there, or use TLS")
     }
 
-    package func refusal(ofPage source: RequestSource) -> PlainAnswer? {
-        guard let origins, source.isForeign, !origins.contains(where: { $0 == source.origin }) else { return nil }
-        return Self.refusal(ofPage: source, advice: "name its origin in --cors (with Docker Compose: ETCD_CORS)")
+    /// The health checks, the version and the metrics always answer, because monitoring services imitate browsers. A foreign page cannot read
+    /// the answer, since it has no CORS fields.
+    package func isStatusRequest(_ head: borrowing RequestHead) -> Bool {
+        guard hasStatusPages, head.methodText.equals("GET") || head.methodText.equals("HEAD"), !head.asksForWebSocket else { return false }
+        return Self.isStatusPath(String(decoding: head.target.array.prefix { $0 != UInt8(ascii: "?") }, as: UTF8.self))
+    }
+
+    /// These pages hold no keys.
+    package static func isStatusPath(_ path: String) -> Bool {
+        if ["/health", "/livez", "/readyz", "/version", "/metrics", "/proxy/health", "/proxy/metrics"].contains(path) { return true }
+        return ["/livez/", "/readyz/"].contains { path.hasPrefix($0) && path.dropFirst($0.count).allSatisfy { $0.isLetter || $0 == "_" } }
+    }
+
+    package static func misdirected(_ text: String) -> PlainAnswer {
+        let headers: [(String, String)] = [("Content-Type", "text/plain; charset=utf-8"), ("X-Content-Type-Options", "nosniff")]
+        return PlainAnswer(status: 421, headers: headers, body: Bytes(text + "\n"))
     }
 
     /// In the form of the JSON gateway's errors.
-    package static func refusal(ofPage source: RequestSource, advice: String) -> PlainAnswer {
+    private static func refusal(ofPage source: RequestSource) -> PlainAnswer {
+        let page: String = RequestSource.name(ofPage: source.origin)
         var text = ByteBuffer()
         text.append("{\"code\":\(GRPCCode.permissionDenied),\"message\":")
-        text.append(jsonString: "\(RequestSource.name(ofPage: source.origin)) may not send requests to \(source.host): \(advice)")
+        text.append(jsonString: "\(page) may not send requests to \(source.host): name its origin in --cors (the variable is ETCD_CORS)")
         text.append("}")
         return PlainAnswer(status: 403, headers: [("Content-Type", "application/json")], body: Bytes(text.freeze()))
     }
 }
 
-/// The gate of a server that needs no other.
+/// The gate of a server that needs no other. It sends no CORS fields.
 package final class SiteGate: RequestGate {
     private let rules: SiteRules
 
-    package init(_ rules: SiteRules) { self.rules = rules }
+    package init(_ rules: SiteRules = SiteRules()) { self.rules = rules }
 
     package func admit(_ head: borrowing RequestHead, isSecure: Bool) -> Admission {
-        Admission(answer: rules.refusal(of: RequestSource(head), isSecure: isSecure))
+        Admission(answer: rules.refusal(ofBrowser: head, isSecure: isSecure))
     }
 }

@@ -9,8 +9,8 @@ import Gateway
 /// Asks as a browser does, by a preflight request, which the official etcd answers too. One member that refuses is enough. Loop's thread.
 final class MemberVerdicts {
     enum Verdict {
-        /// `namesOrigin`: all have the page's origin in `--cors`, and not just a star.
-        case allowed(namesOrigin: Bool)
+        /// None refuses the host name. `listsOrigin`: all have the page's origin, or a star, in a `--cors` that was given.
+        case answered(listsOrigin: Bool)
         case refused(PlainAnswer)
         /// None has answered, or their ports serve only gRPC.
         case unknown
@@ -19,8 +19,6 @@ final class MemberVerdicts {
     struct Question: Hashable {
         var host: String
         var origin: String?
-        var site: String?
-        var isOfBrowser: Bool
         var isSecure: Bool
     }
 
@@ -40,13 +38,13 @@ final class MemberVerdicts {
     }
 
     /// Nil: the members are being asked, and `wait` tells when they have answered.
-    func verdict(on question: Question, of source: RequestSource) -> Verdict? {
+    func verdict(on question: Question) -> Verdict? {
         if let verdict = kept(question) { return verdict }
         guard waiting[question] == nil else { return nil }
         guard waiting.count < Self.waitingMax else {
             return .refused(Failure.answer(GRPCCode.unavailable, "too many requests of unknown pages and host names wait: try again"))
         }
-        ask(question, source)
+        ask(question)
         return kept(question)
     }
 
@@ -58,7 +56,7 @@ final class MemberVerdicts {
         return entry.verdict
     }
 
-    private func ask(_ question: Question, _ source: RequestSource) {
+    private func ask(_ question: Question) {
         let members: [(endpoint: Endpoint, state: MemberDirectory.State)] = reverse.directory.standings
         let serving: [Endpoint] = members.filter(\.state.takesCalls).map(\.endpoint)
         let urls: [TransportURL] = (serving.isEmpty ? members.map(\.endpoint) : serving).compactMap(reverse.url)
@@ -68,7 +66,7 @@ final class MemberVerdicts {
         guard !urls.isEmpty else { return conclude(question, [], isComplete: false) }
         for url in urls {
             client.send(request(question), to: [url], bodyBytesMax: 64 << 10, isRepeatable: true) { [self] outcome in
-                verdicts.append((try? outcome.get()).map { Self.verdict($0, question, source) } ?? .unknown)
+                verdicts.append((try? outcome.get()).map { Self.verdict($0, question) } ?? .unknown)
                 if verdicts.count == urls.count { conclude(question, verdicts, isComplete: generation == reverse.directory.generation) }
             }
         }
@@ -77,27 +75,22 @@ final class MemberVerdicts {
     private func request(_ question: Question) -> HTTP1ClientRequest {
         var request: HTTP1ClientRequest = HTTP1ClientRequest("OPTIONS", "/version")
         request.host = question.host.isEmpty ? nil : question.host
-        if let origin = question.origin { request.headers.append(("Origin", origin)) }
-        if let site = question.site { request.headers.append(("Sec-Fetch-Site", site)) }
-        if question.isOfBrowser { request.headers.append(("User-Agent", "Mozilla/5.0 etcd-proxy")) }
+        if let origin = question.origin { request.headers += [("Origin", origin), ("Sec-Fetch-Site", "cross-site")] }
         if !question.isSecure { request.headers.append((Gateway.withoutTLSHeader, "1")) }
         request.lookupTimeout = Self.patience
         request.deadline = Self.patience + reverse.directory.connectAllowance
         return request
     }
 
-    private static func verdict(_ response: PooledHTTPClient.Response, _ question: Question, _ source: RequestSource) -> Verdict {
-        let refusalOfPage: Verdict = .refused(SiteRules.refusal(ofPage: source, advice: "name its origin in the members' --cors"))
+    private static func verdict(_ response: PooledHTTPClient.Response, _ question: Question) -> Verdict {
         switch response.status {
         case 421:
-            let text: String = "a member refuses the host name \"\(source.hostName)\": add it to the members' --host-whitelist\n"
-            let headers: [(String, String)] = [("Content-Type", "text/plain; charset=utf-8"), ("X-Content-Type-Options", "nosniff")]
-            return .refused(PlainAnswer(status: 421, headers: headers, body: Bytes(text)))
-        case 403: return refusalOfPage
+            let name: String = RequestSource.withoutPort(question.host).lowercased()
+            return .refused(SiteRules.misdirected("a member refuses the host name \"\(name)\": add it to the members' --host-whitelist"))
+        case 403: return .answered(listsOrigin: false)
         case 200:
-            guard let origin = question.origin, source.isForeign else { return .allowed(namesOrigin: false) }
-            let allowed: String? = response.header("access-control-allow-origin")
-            return allowed == "*" || allowed == origin ? .allowed(namesOrigin: allowed != "*") : refusalOfPage
+            let listsAll: Bool = response.header(Gateway.allOriginsHeader.lowercased()) != nil
+            return .answered(listsOrigin: listsAll || question.origin != "*" && response.header("access-control-allow-origin") == question.origin)
         default: return .unknown
         }
     }
@@ -109,8 +102,8 @@ final class MemberVerdicts {
             switch (result, verdict) {
             case (_, .unknown): isComplete = false
             case (.refused, _): break
-            case (.allowed(let one), .allowed(let other)): result = .allowed(namesOrigin: one && other)
-            case (.unknown, _), (.allowed, .refused): result = verdict
+            case (.answered(let one), .answered(let other)): result = .answered(listsOrigin: one && other)
+            case (.unknown, _), (.answered, .refused): result = verdict
             }
         }
         if known.count >= Self.knownMax { known.removeAll() }

@@ -13,7 +13,8 @@ enum ForwardedFields {
 
     /// Fields for a member. `client`: host and port.
     static func request(_ headers: [(name: String, value: String)], client: String) -> [(name: String, value: String)] {
-        var fields = passed(headers).filter { $0.name != "x-forwarded-for" }
+        // The proxy has judged the browser by its own rules, which the member does not know.
+        var fields = passed(headers).filter { $0.name != "x-forwarded-for" && !RequestSource.isSignOfBrowser(name: $0.name, value: $0.value) }
         let address = client.lastIndex(of: ":").map { String(client[..<$0]) } ?? client
         let bare = address.hasPrefix("[") ? String(address.dropFirst().dropLast()) : address
         // Proxies before this one have named the client already.

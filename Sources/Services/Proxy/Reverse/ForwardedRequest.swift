@@ -15,8 +15,6 @@ final class ForwardedRequest: HTTP1ClientHandler, TimerHandler {
     private let method: String
     private var request: HTTP1ClientRequest
     private let began: Instant
-    /// The member says which pages may read the answer. Outside the v2 API the gate has, and a browser refuses the fields if they come twice.
-    private let passesAccessFields: Bool
     private let isScrape: Bool
     private let fields: [(name: String, value: String)]
     /// Over TLS, a member could mistake the name in the proxy's certificate for this request's user.
@@ -44,7 +42,6 @@ final class ForwardedRequest: HTTP1ClientHandler, TimerHandler {
         method = request.method
         isScrape = request.path == "/metrics"
         began = proxy.context.loop.now
-        passesAccessFields = !request.isOfConsole && request.path.hasPrefix("/v2/")
         fields = ForwardedFields.request(request.headers, client: client).filter { $0.name != HTTPRequest.consoleHeader }
         needsLogin = proxy.connections.showsName && request.path.hasPrefix("/v2/")
         // The server leaves the body out of its answer to HEAD, and says how long it is.
@@ -115,8 +112,9 @@ final class ForwardedRequest: HTTP1ClientHandler, TimerHandler {
         proxy.server.end(stream)
     }
 
+    /// The gate says which pages may read the answer, and a browser refuses those fields if they come twice.
     private func headers(of response: HTTP1ClientResponse) -> [(String, String)] {
-        ForwardedFields.response(response.headers.filter { passesAccessFields || !$0.name.hasPrefix("access-control-") })
+        ForwardedFields.response(response.headers.filter { !$0.name.hasPrefix("access-control-") })
     }
 
     func responseBody(_ connection: HTTP1ClientConnection, _ bytes: RawSpan) {

@@ -43,7 +43,7 @@ EXPLAINED = {
         "Resources": "client-threads",
         "Upgrades": "keep-bbolt",
         "Security": "audit-log",
-        "Security-details": "json-cert-auth refuse-foreign-sites host-whitelist",
+        "Security-details": "json-cert-auth cors host-whitelist",
         "Console": "enable-ui ui-read-only",
     },
     "etcdctl doctor": {"Findings": "certificate-days max-watchers slow-disk slow-link", "Diagnosis": "ignore", "Doctor": "observe"},
@@ -58,7 +58,7 @@ EXPLAINED = {
     "etcdctl ui": {"Console": "read-only snapshot"},
     "etcd-proxy gateway": {"Proxy-details": "endpoints-auto-sync-interval"},
     "etcd-proxy grpc": {
-        "Proxy": "auth-token json-cert-auth namespace", "Proxy-details": "cors endpoints-auto-sync-interval host-whitelist refuse-foreign-sites",
+        "Proxy": "auth-token json-cert-auth", "Proxy-details": "cors endpoints-auto-sync-interval host-whitelist namespace",
     },
     "etcd-backup": {"Backups": "compress continuous encrypt-to user", "S3": "s3-addressing-style s3-cacert s3-endpoint s3-part-mib s3-region"},
     "etcd-backup fetch": {"Backups": "at identity"},

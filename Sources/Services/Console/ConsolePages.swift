@@ -38,6 +38,8 @@ package final class ConsolePages: HTTPService, TurnHandler {
         case .decode: decode(stream) { ValueDecoding.answer(to: request.body) }
         case .importFile: decode(stream) { ImportReading.answer(to: request) }
         case .keysV2(let target): passV2(stream, request, target)
+        case _ where settings.hasNamespace && [.doctor, .leader, .watches, .defragment].contains(route):
+            send(stream, Failure.answer(GRPCCode.permissionDenied, "this proxy serves only a namespace: open the console of a member for this"))
         case .cluster, .doctor, .leader, .top, .watches, .timeline, .defragment:
             guard let cluster = settings.cluster else {
                 return send(stream, Failure.answer(GRPCCode.unimplemented, "this console does not know a cluster"))

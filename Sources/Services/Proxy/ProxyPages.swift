@@ -9,6 +9,7 @@ import Service
 final class ProxyPages: HTTPService {
     private let mode: ProxySettings.Mode
     private let isReadOnly: Bool
+    private let hasNamespace: Bool
     private let mayForwardJSON: Bool
     private let servesProfiles: Bool
     private let directory: MemberDirectory
@@ -23,6 +24,7 @@ final class ProxyPages: HTTPService {
     init(_ settings: ProxySettings, _ metrics: ProxyMetrics, _ reverse: ReverseProxy, isForScrapers: Bool = false) {
         mode = settings.mode
         isReadOnly = settings.relay.isReadOnly
+        hasNamespace = !settings.relay.namespace.isEmpty
         mayForwardJSON = settings.mayForwardJSON
         servesProfiles = settings.servesProfiles
         directory = reverse.directory
@@ -64,6 +66,9 @@ final class ProxyPages: HTTPService {
     private func forward(_ stream: StreamHandle, _ request: HTTPRequest) {
         let isJSON: Bool = mayForwardJSON && ["/v3/", "/v3beta/", "/v3alpha/"].contains(where: request.path.hasPrefix)
         guard isJSON || Self.isOfMembers(request.path) else { return answer(stream, 404, "text/plain; charset=utf-8", "404 page not found\n") }
+        guard !hasNamespace || SiteRules.isStatusPath(request.path) else {
+            return answer(stream, 403, "text/plain; charset=utf-8", "\(Namespace.refusalText), to which this path cannot be limited: ask a member\n")
+        }
         guard !isReadOnly || ["GET", "HEAD"].contains(request.method) else {
             return answer(stream, 501, "text/plain; charset=utf-8", "this proxy lets only reads pass\n")
         }

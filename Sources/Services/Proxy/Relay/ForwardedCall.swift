@@ -15,6 +15,8 @@ final class ForwardedCall: GRPCClientCallHandler, TimerHandler {
         case client(StreamHandle, host: Int)
         /// Number of a read in `SharedReads`.
         case shared(Int)
+        /// A client's revocation, which `RevocationCheck` lets pass or not.
+        case revocation(ForwardedCall, StreamHandle)
     }
 
     let method: GRPCMethod

@@ -24,7 +24,7 @@ extension GRPCRelay {
     func hold(_ bytes: Int, of call: ForwardedCall) {
         let stream: StreamHandle? =
             switch call.reader {
-            case .client(let stream, _): stream
+            case .client(let stream, _), .revocation(_, let stream): stream
             case .shared(let read): (reads[read]?.readers.first).map { StreamHandle(rawValue: $0.stream) }
             }
         if let holder = call.holder { server.keep(holder.stream, -holder.bytes) }
@@ -42,6 +42,7 @@ extension GRPCRelay {
         switch call.reader {
         case .client(let stream, let host): (stream, host)
         case .shared(let read): soleReader(read)
+        case .revocation(_, let stream): (stream, 0)
         }
     }
 

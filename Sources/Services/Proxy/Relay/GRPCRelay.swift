@@ -130,6 +130,14 @@ final class GRPCRelay: GRPCService, TimerHandler {
         if settings.sharesWork, case .range = method { return read(stream, method, request, client, deadline: deadline) }
         if method.waitsForOtherClients { server.setAside(stream) }
         let call = ForwardedCall(self, method, request, of: client.caller, deadline: deadline, for: .client(stream, host: client.host))
+        guard namespace != nil, case .leaseRevoke = method else { return start(call, for: stream) }
+        guard let question = RevocationCheck.question(for: request) else {
+            return server.fail(stream, code: GRPCCode.internal, message: Self.unreadableText)
+        }
+        start(ForwardedCall(self, .leaseTimeToLive, question, of: client.caller, deadline: deadline, for: .revocation(call, stream)), for: stream)
+    }
+
+    private func start(_ call: ForwardedCall, for stream: StreamHandle) {
         open[stream] = .forwarded(call)
         call.start()
     }
@@ -215,6 +223,11 @@ final class GRPCRelay: GRPCService, TimerHandler {
             server.fail(stream, code: GRPCCode.permissionDenied, message: "\(Self.readOnlyText), and \(name) is none here")
             return nil
         }
+        if namespace != nil, !Namespace.allows(method, message) {
+            let text: String = "\(Namespace.refusalText), to which \(method.path.dropFirst()) cannot be limited: send it to a member"
+            server.fail(stream, code: GRPCCode.permissionDenied, message: text)
+            return nil
+        }
         if method.isTrackable, TrackedCall.purpose(of: message) != nil {
             server.fail(stream, code: GRPCCode.internal, message: "\(Self.unreadableText): \(WireError.badTag(at: 0))")
             return nil
@@ -264,6 +277,9 @@ final class GRPCRelay: GRPCService, TimerHandler {
         }
         switch call.reader {
         case .shared(let read): readAnswered(read, answer, revision: revision)
+        case .revocation(let waiting, let stream):
+            if let refusal = namespace.flatMap({ RevocationCheck.refusal(of: message, in: $0) }) { return finish(stream, refusal) }
+            start(waiting, for: stream)
         case .client(let stream, let host):
             open[stream] = nil
             note(revision, seenBy: host)
@@ -277,7 +293,9 @@ final class GRPCRelay: GRPCService, TimerHandler {
         if call.method.changesPermissions, status.mayHaveRun { cache.removeAll() }
         switch call.reader {
         case .shared(let read): readFailed(read, status)
-        case .client(let stream, _): finish(stream, status)
+        // The user may be allowed to write the keys without reading them. The members then check the revocation by the user's permissions.
+        case .revocation(let waiting, let stream) where status.message == GRPCError.permissionDenied.text: start(waiting, for: stream)
+        case .client(let stream, _), .revocation(_, let stream): finish(stream, status)
         }
     }
 

@@ -29,6 +29,27 @@ struct Namespace: Sendable {
 
     func contains(_ key: RawSpan) -> Bool { key.byteCount >= prefix.count && prefix.equals(key._extracting(unchecked: 0, count: prefix.count)) }
 
+    // MARK: Calls
+
+    static let refusalText: String = "this proxy serves only a namespace"
+
+    /// False for a call that would read or change what lies outside. Clients may see the cluster's state and their own permissions.
+    static func allows(_ method: GRPCMethod, _ message: RawSpan) -> Bool {
+        switch method {
+        case .range, .put, .deleteRange, .txn, .rangeStream, .watch, .children, .search, .top: true
+        case .lock, .unlock, .campaign, .proclaim, .leader, .resign, .observe: true
+        // `RevocationCheck` limits the revocation.
+        case .leaseGrant, .leaseRevoke, .leaseTimeToLive, .leaseKeepAlive: true
+        case .status, .memberList, .siteState, .healthCheck, .healthList, .healthWatch: true
+        case .authStatus, .authenticate, .userGet, .roleGet, .roleList: true
+        case .alarm: method.isRead(message)
+        case .snapshot, .hash, .hashKV, .compact, .leaseLeases, .defragment, .moveLeader, .downgrade: false
+        case .memberAdd, .memberRemove, .memberUpdate, .memberPromote, .siteMove, .siteTakeOver, .siteLost, .siteRejoin, .siteKeep: false
+        case .authEnable, .authDisable, .userAdd, .userList, .userDelete, .userChangePassword, .userGrantRole, .userRevokeRole: false
+        case .roleAdd, .roleDelete, .roleGrantPermission, .roleRevokePermission: false
+        }
+    }
+
     // MARK: Messages
 
     enum Direction { case request, response }

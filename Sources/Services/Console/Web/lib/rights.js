@@ -66,7 +66,7 @@ function writable() {
 
 /** Whether to offer changes of the cluster itself. @returns {boolean} */
 export function mayAdminister() {
-  return writable().length > 0 && known.isAdmin;
+  return writable().length > 0 && known.isAdmin && !session.about.has_namespace;
 }
 
 /** @param {Uint8Array} key @returns {boolean} */

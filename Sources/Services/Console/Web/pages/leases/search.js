@@ -8,6 +8,7 @@ import { compare, concat, fromBase64, prefixRange, toBase64 } from "../../lib/by
 import { h } from "../../lib/dom.js";
 import { plural } from "../../lib/format.js";
 import { authStatus, ownRoles, rangeOf, readableRanges } from "../../lib/rights.js";
+import { session } from "../../lib/session.js";
 import { asOf } from "../../lib/widgets.js";
 
 /** @typedef {import("../../lib/rights.js").KeyRange} KeyRange */
@@ -89,7 +90,7 @@ export class LeaseSearch {
 
   /** @returns {Promise<boolean>} false if the list is of no use */
   async #list() {
-    if (this.isLimited || this.#context.prefix.length > 0 || this.keys) return false;
+    if (this.isLimited || session.about.has_namespace || this.#context.prefix.length > 0 || this.keys) return false;
     const { leases = [] } = await post("v3/lease/leases", {}, { signal: this.#context.signal });
     this.ids = BigInt64Array.from(leases, (lease) => BigInt(lease.ID)).sort();
     return leases.length <= this.#listedMax;

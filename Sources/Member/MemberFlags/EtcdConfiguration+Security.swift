@@ -69,12 +69,14 @@ extension TransportSecurity {
 
 extension EtcdConfiguration {
     mutating func setSecurity(_ flags: FlagSettings) throws(UsageError) {
-        clientSecurity = try TransportSecurity(flags, prefix: "", readsFiles: usesClientTLS)
-        for flag in ["cert-file", "key-file"] where !usesClientTLS && !flags.text(flag).isEmpty {
-            note(flag, flags, "is not used: key and cert files are present, but no address for clients or metrics has the scheme https")
-        }
+        clientSecurity = try TransportSecurity(flags, prefix: "")
         peerSecurity = try TransportSecurity(flags, prefix: "peer-")
         peerSecurity.checksClientAddress = !flags.bool("peer-skip-client-san-verification")
+        // Lists of allowed names decide alone.
+        let hasNames: Bool = !peerSecurity.allowedNames.isEmpty || !peerSecurity.allowedHosts.isEmpty
+        if !hasNames, peerSecurity.authoritiesFile != nil, proxy == nil, servesClientsWithTLS {
+            peerSecurity.clientAuthoritiesFile = clientSecurity.authoritiesFile
+        }
         // In a file, as in etcd, 0 stands for the default.
         selfSignedYears = max(flags.uint("self-signed-cert-validity"), flags.isFromFile ? 1 : 0)
         guard (1...1000).contains(selfSignedYears) || !clientSecurity.isAutomatic && !peerSecurity.isAutomatic else {

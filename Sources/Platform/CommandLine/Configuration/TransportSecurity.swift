@@ -12,6 +12,8 @@ package struct TransportSecurity: Sendable, Equatable {
     package var requiresClientCertificate = false
     package var allowedNames: [String] = []
     package var allowedHosts: [String] = []
+    /// See `TLSSettings.clientAuthoritiesFile`.
+    package var clientAuthoritiesFile: String?
     package var checksClientAddress = false
     /// The member makes its certificate itself if none is given. Others then cannot verify it, and do not try.
     package var isAutomatic = false
@@ -51,6 +53,7 @@ package struct TransportSecurity: Sendable, Equatable {
         settings.allowedNames = allowedNames
         settings.allowedHosts = allowedHosts
         settings.revocationsFile = revocationsFile
+        settings.clientAuthoritiesFile = clientAuthoritiesFile
     }
 
     private var protocols: TLSSettings {

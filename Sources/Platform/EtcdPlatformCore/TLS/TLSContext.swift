@@ -20,6 +20,7 @@ package final class TLSContext: @unchecked Sendable {
     var pointer: OpaquePointer { unsafe owner.pointer }
     private let trusted: CertificatePool
     private let revocations: [OpenSSLObject]
+    private let memberRule: MemberCertificateRule?
     /// When the own certificate expires; nil without one. By the monotonic clock.
     package let expiry: Instant?
     /// The subject of the own certificate.
@@ -49,7 +50,9 @@ package final class TLSContext: @unchecked Sendable {
         }
         expiry = certificate.map { Clock.now + .seconds($0.secondsLeft) }
         subject = certificate?.subject.text ?? ""
-        trusted = CertificatePool(settings.verifiesPeer ? try unsafe TLSContext.authorities(settings, context, role) : [])
+        let authorities: [Certificate] = settings.verifiesPeer ? try unsafe TLSContext.authorities(settings, context, role) : []
+        trusted = CertificatePool(authorities)
+        memberRule = try TLSContext.memberRule(settings, role, authorities)
         if settings.verifiesPeer {
             unsafe SSL_CTX_set_verify(context, role == .server ? SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT : SSL_VERIFY_PEER, nil)
         }
@@ -140,6 +143,19 @@ package final class TLSContext: @unchecked Sendable {
         return authorities
     }
 
+    /// Nil for outgoing connections. Those fail here if other members would refuse them, so that no member starts apart from its cluster.
+    private static func memberRule(_ settings: TLSSettings, _ role: Role, _ authorities: [Certificate]) throws(TLSError) -> MemberCertificateRule? {
+        guard let path = settings.clientAuthoritiesFile else { return nil }
+        let rule = MemberCertificateRule(authoritiesOfClients: try CertificateFile(path).authorities(), ofMembers: authorities)
+        guard role == .client else { return rule }
+        guard let own = settings.identity?.certificateFile, let reason = rule.refusal(of: try CertificateFile(own).authorities(), now: now) else {
+            return nil
+        }
+        throw TLSError("other members would reject the certificate in \(own) (--peer-client-cert-file or --peer-cert-file): \(reason)")
+    }
+
+    private static var now: CertificateTime { CertificateTime(seconds: Clock.wallNanoseconds / 1_000_000_000) }
+
     /// Throws why the other side is not accepted. `sent` is OpenSSL's list of its certificates, its own first. A client passes the
     /// `host` that it connects to. Returns the other side's own certificate.
     func verify(sent: OpaquePointer, host: String) throws(CertificateFault) -> Certificate {
@@ -149,12 +165,14 @@ package final class TLSContext: @unchecked Sendable {
                 chain.append(try unsafe Certificate(copenssl_certificate(sent, position)))
             }
             guard let leaf = chain.first else { throw CertificateFault("no certificate was sent") }
-            let now = CertificateTime(seconds: Clock.wallNanoseconds / 1_000_000_000)
-            try ChainSearch.verify(chain, for: role == .client ? .server : .client, trusted: trusted, now: now)
+            try ChainSearch.verify(chain, for: role == .client ? .server : .client, trusted: trusted, now: Self.now)
             if role == .client, !leaf.isValid(for: host) { throw CertificateFault(TLSFailure.text(hostIsNot: host, leaf), kind: .wrongHost) }
         } catch { throw CertificateFault("failed to verify certificate: x509: \(error)", kind: error.kind) }
         if let serial = unsafe revokedSerial(in: sent) { throw CertificateFault("certificate serial \(serial) revoked", kind: .revoked) }
         if let reason = refusal(of: chain[0]) { throw CertificateFault(role == .server ? "client " + reason : reason) }
+        if let reason = memberRule?.refusal(of: chain, now: Self.now) {
+            throw CertificateFault("client certificate authentication failed: " + reason)
+        }
         return chain[0]
     }
 

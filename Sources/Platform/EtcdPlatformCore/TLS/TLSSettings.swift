@@ -35,6 +35,8 @@ package struct TLSSettings: Sendable, Equatable {
     package var allowedNames: [String] = []
     /// The other side's certificate must be valid for one of these hosts; empty: any.
     package var allowedHosts: [String] = []
+    /// Between members: the authorities of the clients, whose certificates `MemberCertificateRule` keeps out. Nil: that rule does not apply.
+    package var clientAuthoritiesFile: String?
     /// A server: the client's certificate must be valid for the address that the client connects from.
     package var checksClientAddress = false
     /// A server: the common name in a client's certificate is the name of its user.
@@ -50,6 +52,7 @@ package struct TLSSettings: Sendable, Equatable {
 
     /// All files that the settings name, in this order.
     package var files: [String] {
-        [identity?.certificateFile, identity?.keyFile, authoritiesFile, revocationsFile].compactMap { $0 }.filter { texts[$0] == nil }
+        [identity?.certificateFile, identity?.keyFile, authoritiesFile, revocationsFile, clientAuthoritiesFile].compactMap { $0 }
+            .filter { texts[$0] == nil }
     }
 }

@@ -53,7 +53,9 @@ package enum EtcdProgram {
     /// Reads the settings, and their files as they are now.
     private static func read(_ arguments: [String]) throws(UsageError) -> EtcdInvocation {
         let invocation = try EtcdInvocation(arguments: arguments, environment: ProcessEnvironment.all, program: Swift.CommandLine.arguments.first)
-        if case .serve(let flags, _) = invocation { KeyPassphrase.use(file: flags.keyPassphraseFile) }
+        guard case .serve(let flags, _) = invocation else { return invocation }
+        try flags.checkProtection()
+        KeyPassphrase.use(file: flags.keyPassphraseFile)
         return invocation
     }
 

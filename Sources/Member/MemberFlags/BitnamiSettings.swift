@@ -128,6 +128,7 @@ struct BitnamiSettings {
         for (variable, value) in overrides {
             guard let flag = Self.flag(of: variable, in: flags) else {
                 settings.warn("unrecognized environment variable \(variable)")
+                settings.ignore(String(variable.dropFirst(Self.overridePrefix.count)), value, label: "the environment variable \(variable)", .unknown)
                 continue
             }
             try flags.set(flag, to: value, .environment(variable), in: &settings)

@@ -4,12 +4,10 @@ import EtcdPlatform
 
 extension TransportSecurity {
     /// `prefix` is "" for the flags about clients and "peer-" for those about members.
-    init(_ flags: FlagSettings, prefix: String, readsFiles: Bool = true) throws(UsageError) {
+    init(_ flags: FlagSettings, prefix: String) throws(UsageError) {
         self.init()
-        if readsFiles {
-            identity = try TransportSecurity.identity(flags, "\(prefix)cert-file", "\(prefix)key-file")
-            clientIdentity = try TransportSecurity.identity(flags, "\(prefix)client-cert-file", "\(prefix)client-key-file")
-        }
+        identity = try TransportSecurity.identity(flags, "\(prefix)cert-file", "\(prefix)key-file")
+        clientIdentity = try TransportSecurity.identity(flags, "\(prefix)client-cert-file", "\(prefix)client-key-file")
         authoritiesFile = TransportSecurity.file(flags, "\(prefix)trusted-ca-file")
         requiresClientCertificate = flags.bool("\(prefix)client-cert-auth")
         isAutomatic = flags.bool("\(prefix)auto-tls")
@@ -98,10 +96,12 @@ extension EtcdConfiguration {
         }
     }
 
-    /// Otherwise the certificate for clients need not exist, as in etcd.
-    private var usesClientTLS: Bool {
+    var servesClientsWithTLS: Bool { (listenClientURLs + listenClientHTTPURLs + listenMetricsURLs).contains(where: \.isTLS) }
+
+    /// The certificates for clients are also used to connect to members.
+    var connectsAsClient: Bool {
         if case .cluster = discovery { return true }
-        return proxy != nil || fallsBackToProxy || (listenClientURLs + listenClientHTTPURLs + listenMetricsURLs).contains(where: \.isTLS)
+        return proxy != nil || fallsBackToProxy
     }
 
     /// Settings about TLS that have no effect on some addresses.
@@ -120,13 +120,6 @@ extension EtcdConfiguration {
                 }
             }
             if security.identity != nil, security.isAutomatic { warnings.append("ignoring auto TLS since certs are given") }
-            if !security.isVerifiable, security.requiresClientCertificate || security.authoritiesFile != nil {
-                warnings.append("\(flag) and trusted CAs have no effect with auto TLS: such certificates are not signed by a CA")
-            }
-            let hasRules = !security.allowedNames.isEmpty || !security.allowedHosts.isEmpty || security.revocationsFile != nil
-            if security.identity != nil, hasRules, !security.requiresClientCertificate, security.authoritiesFile == nil {
-                warnings.append("allowed names and the revocation list are not enforced without \(flag), because no certificate is requested")
-            }
         }
         for name in clientSecurity.cipherSuites where CipherSuites.meaning(of: name) == .withdrawn {
             warnings.append("cipher suite \(name) is broken and not offered")

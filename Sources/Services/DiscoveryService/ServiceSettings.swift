@@ -67,6 +67,9 @@ struct ServiceSettings: Sendable {
         if let url = listenURLs.first(where: \.isTLS), identity == nil {
             throw Self.mistake("listen-urls", url.text, "https needs --cert-file and --key-file")
         }
+        guard identity == nil || listenURLs.contains(where: \.isTLS) else {
+            throw Self.mistake("cert-file", certificate, "it would have no effect without TLS; write https in --listen-urls, or remove it")
+        }
         dataDirectory = flags.text("data-dir")
         tokenLifetime = flags.duration("token-ttl")
         guard tokenLifetime >= .seconds(60) else {

@@ -116,8 +116,16 @@ package enum ProxyFlags {
             guard let value = environment.first(where: { $0.name == variable })?.value, !value.isEmpty else { continue }
             if let fault = flags.supply(flag.name, value) { throw UsageError("\(variable) is \"\(value)\": \(fault)") }
         }
+        for (variable, value) in environment where variable.hasPrefix("ETCD_PROXY_") {
+            guard let setting = IgnoredSetting(String(variable.dropFirst("ETCD_PROXY_".count)), value, label: variable, .unknown),
+                let flag = protections.first(where: setting.resembles), !flags.isSet(flag)
+            else { continue }
+            throw UsageError("\(variable) asks for protection, but would be ignored: the proxy has no such variable. Give --\(flag), or remove it")
+        }
         return flags
     }
+
+    private static let protections: [String] = ["trusted-ca-file", "cert-file", "client-crl-file", "auto-tls", "readonly"]
 
     private static let logging = [
         CommandFlag("debug", nil, .bool, "false", "log more"),

@@ -59,6 +59,10 @@ package struct ProxySettings: Sendable {
         let address = flags.text("listen-addr")
         let url = try Self.url("listen-addr", address.contains("://") ? address : "\(isSecure ? "https" : "http")://\(address)")
         guard !url.isTLS || isSecure else { throw Self.mistake("listen-addr", address, "https needs --cert-file and --key-file, or --auto-tls") }
+        guard url.isTLS || !isSecure || flags.text("metrics-addr").hasPrefix("https://") else {
+            let flag: String = isAutomatic ? "--auto-tls" : "--cert-file"
+            throw Self.mistake("listen-addr", address, "\(flag) would have no effect without TLS; write https, or remove the TLS flags")
+        }
         guard security.authoritiesFile == nil || isSecure else {
             throw UsageError("--trusted-ca-file needs TLS: give --cert-file and --key-file, or --auto-tls")
         }
@@ -66,9 +70,7 @@ package struct ProxySettings: Sendable {
         self.security = security
         warnings = members.warnings
         if security.revocationsFile != nil, security.authoritiesFile == nil {
-            let problem: String = "--client-crl-file needs --trusted-ca-file: without it clients are not asked for a certificate"
-            guard isUpstreamCommand else { throw UsageError(problem) }
-            warnings.append(problem)
+            throw UsageError("--client-crl-file needs --trusted-ca-file: without it clients are not asked for a certificate")
         }
         selfSignedYears = min(flags.uint("self-signed-cert-validity"), 1000)
         guard selfSignedYears > 0 || !isAutomatic else {

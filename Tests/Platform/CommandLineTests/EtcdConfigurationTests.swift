@@ -23,7 +23,7 @@ import Testing
 
     @Test(arguments: [
         "--max-request-bytes=99999999999", "--max-request-bytes=0", "--backend-batch-limit=-1", "--grpc-keepalive-min-time=-1s", "--metrics=all",
-        "--auth-token=", "--cert-file=none", "--experimental-enable-v2v3=/v2", "--auth-token=jwt,sign-method=RS256,x=y",
+        "--auth-token=", "--experimental-enable-v2v3=/v2", "--auth-token=jwt,sign-method=RS256,x=y",
     ])
     func `a value without sense that etcd starts on gets a warning`(flag: String) throws {
         // The largest size of a request that is taken has etcd's warning too.

@@ -26,6 +26,8 @@ def test_the_settings_of_a_file_are_shown_while_they_are_in_force(stopped, tmp_p
     authority = Authority(tmp_path)
     own, file = authority.issue("member"), tmp_path / "settings"
     stopped.scheme, stopped.flags = "https", [f"--{kind}", str(file)]
+    # Beside a configuration file without one, only the default is accepted.
+    stopped.data = pathlib.Path("default.etcd")
     secure = {"cert-file": str(own.certificate), "key-file": str(own.key), "peer-auto-tls": "true"}
     checking = secure | {"trusted-ca-file": str(authority.certificate), "client-cert-auth": "true"}
 

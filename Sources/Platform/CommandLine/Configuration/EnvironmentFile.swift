@@ -8,6 +8,8 @@ struct EnvironmentFile {
     /// The file and line of each variable whose value ends in what a shell takes for a comment.
     private(set) var commentPlaces: [String: String] = [:]
     private(set) var warnings: [String] = []
+    /// Lines that look like settings in another syntax, such as `NAME: value` or `--flag`, and variables in lower case.
+    private(set) var otherLines: [(name: String, text: String, place: String)] = []
 
     private let path: String
     private var rest: ArraySlice<UInt8>
@@ -32,9 +34,12 @@ struct EnvironmentFile {
         guard next(ifOneOf: "=") != nil else {
             // Packages divide their files by headings such as [Member].
             if !name.hasPrefix("[") { warnings.append("\(place) is ignored: expected NAME=value") }
+            let words: [Substring] = name.split(maxSplits: 1) { $0 == ":" || $0.isWhitespace }
+            if let first = words.first, !name.hasPrefix("[") { otherLines.append((String(first), String(words.dropFirst().first ?? "true"), place)) }
             return
         }
         let read = readValue(isURLList: name.hasSuffix("_URLS") || name == "ETCD_INITIAL_CLUSTER")
+        if name.contains("-") || name.hasPrefix("etcd_") { otherLines.append((name, String(decoding: read.bytes, as: UTF8.self), place)) }
         guard name.first?.isNumber == false, name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_") }) else {
             return warnings.append("\(place) is ignored: a name consists of letters, digits and underscores")
         }

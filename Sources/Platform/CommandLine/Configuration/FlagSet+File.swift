@@ -14,8 +14,7 @@ extension FlagSet {
         var flag: String { FlagSet.fileKeys[key.lowercased()] ?? key.lowercased() }
     }
 
-    /// `ignored` describes the flags and variables that are given beside the file.
-    func parse(file path: String, ignoring ignored: [String]) throws(UsageError) -> FlagSettings {
+    func parse(file path: String) throws(UsageError) -> FlagSettings {
         let bytes = try SettingsFile.read(path, "configuration file")
         let document: YAMLDocument
         do throws(YAMLError) { document = try YAMLParser.document(bytes) } catch {
@@ -23,27 +22,32 @@ extension FlagSet {
         }
         var settings = makeSettings()
         settings.isFromFile = true
-        for source in ignored { settings.warn("\(source) is ignored: --config-file is given, so only the settings in the file apply") }
         for warning in document.warnings { settings.warn("\(path), \(warning)") }
         settings.isFileEmpty = true
+        for root in document.laterRoots {
+            guard case .mapping(let pairs) = root.content else { continue }
+            for pair in pairs { ignore(pair, below: "", path, .overridden("only the first document of the file is read"), &settings) }
+        }
         if document.root.isNull { return settings }
         guard case .mapping(let pairs) = document.root.content else {
             throw UsageError("the configuration file \(path) holds no keys: \"name: value\" lines are expected")
         }
-        for entry in effective(try entries(pairs, below: "", path), path, &settings) { try set(entry, path, into: &settings) }
+        for entry in effective(try entries(pairs, below: "", path, &settings), path, &settings) { try set(entry, path, into: &settings) }
         settings.isFileEmpty = settings.settings.isEmpty
         return settings
     }
 
     /// In the order in which etcd assigns them: it converts the file to JSON with sorted keys, and matches those in any letter case.
-    private func entries(_ pairs: [YAMLNode.Pair], below group: String, _ path: String) throws(UsageError) -> [Entry] {
+    private func entries(_ pairs: [YAMLNode.Pair], below group: String, _ path: String, _ settings: inout FlagSettings) throws(UsageError) -> [Entry]
+    {
         var found: [Entry] = []
         for pair in pairs.ordered(by: { $0.key < $1.key }) {
             let key = group + pair.key
+            for earlier in pair.replaced { ignore(earlier, below: group, path, .overridden("line \(pair.line) replaces it"), &settings) }
             if !Self.groups.contains(key.lowercased()) {
                 found.append(Entry(key: key, line: pair.line, value: pair.value))
             } else if case .mapping(let inner) = pair.value.content {
-                found += try entries(inner, below: key + ".", path)
+                found += try entries(inner, below: key + ".", path, &settings)
             } else if !pair.value.isNull {
                 throw bad(key, path, pair.line, "expected keys below it")
             }
@@ -59,8 +63,11 @@ extension FlagSet {
         for entry in entries.filter({ !$0.key.contains(".") }) + entries.filter({ $0.key.contains(".") }) {
             if definition(of: entry.flag) == nil || Self.flagsWithoutKey.contains(entry.flag) {
                 unknown.append(entry)
+                ignore(YAMLNode.Pair(key: entry.key, line: entry.line, value: entry.value), below: "", path, .unknown, &settings)
             } else if !entry.value.isNull, let earlier = byFlag.updateValue(entry, forKey: entry.flag) {
                 settings.warn("\(path), line \(earlier.line): \(earlier.key) is ignored: \(entry.key) on line \(entry.line) sets the same")
+                let pair: YAMLNode.Pair = YAMLNode.Pair(key: earlier.key, line: earlier.line, value: earlier.value)
+                ignore(pair, below: "", path, .overridden("line \(entry.line) sets the same"), &settings)
             }
         }
         let known = definitions.filter { !$0.isObsolete && !Self.flagsWithoutKey.contains($0.name) }.map(\.name) + Self.groups + Self.fileKeys.keys
@@ -70,6 +77,18 @@ extension FlagSet {
             settings.warn("\(path), line \(entry.line): unknown key \(key) is ignored\(nearest)")
         }
         return byFlag.values.ordered { ($0.line, $0.key) < ($1.line, $1.key) }
+    }
+
+    /// Records the value, or all values below it.
+    private func ignore(_ pair: YAMLNode.Pair, below group: String, _ path: String, _ cause: IgnoredSetting.Cause, _ settings: inout FlagSettings) {
+        let key: String = String((group + pair.key).prefix(100))
+        let label: String = "\(key) (\(path), line \(pair.line))"
+        switch pair.value.content {
+        case .scalar(let text, _): if !pair.value.isNull { settings.ignore(key, text, label: label, cause) }
+        case .mapping(let inner): for one in inner { ignore(one, below: key + ".", path, cause, &settings) }
+        case .sequence(let items):
+            for item in items { ignore(YAMLNode.Pair(key: pair.key, line: pair.line, value: item), below: group, path, cause, &settings) }
+        }
     }
 
     private func set(_ entry: Entry, _ path: String, into settings: inout FlagSettings) throws(UsageError) {

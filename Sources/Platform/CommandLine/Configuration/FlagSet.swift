@@ -37,8 +37,10 @@ package struct FlagSet: Sendable {
         try prepare(&prepared, &settings)
         let variables = prepared.list
         if let path = path("config-file", settings, variables) {
-            var fromFile = try parse(file: path, ignoring: sources(settings, variables))
+            ignoreBesideFile(variables, &settings)
+            var fromFile = try parse(file: path)
             fromFile.warnings = settings.warnings + fromFile.warnings
+            fromFile.ignored = settings.ignored + fromFile.ignored
             return fromFile
         }
         try readEnvironment(variables, into: &settings)
@@ -52,12 +54,21 @@ package struct FlagSet: Sendable {
         return [settings.text(flag), environment.last { $0.name == variable }?.value ?? ""].first { !$0.isEmpty }
     }
 
-    /// The flags and variables that are set, without their values: those are not checked, and may be secrets.
-    private func sources(_ settings: FlagSettings, _ environment: [(name: String, value: String)]) -> [String] {
-        let variables = Set(environment.filter { !$0.value.isEmpty }.map(\.name))
-        return definitions.filter { !["config-file", "environment-file"].contains($0.name) }.flatMap { definition in
-            let variable = environmentPrefix.map(definition.environmentName).flatMap { variables.contains($0) ? $0 : nil }
-            return [settings.isSet(definition.name) ? "--\(settings.setting(definition.name).writtenName)" : nil, variable].compactMap { $0 }
+    /// Records the flags and variables that are set. Their values are not checked.
+    private func ignoreBesideFile(_ environment: [(name: String, value: String)], _ settings: inout FlagSettings) {
+        let prefix: String = (environmentPrefix ?? "") + "_"
+        var variables: [String: String] = Dictionary(environment.filter { $0.name.hasPrefix(prefix) && !$0.value.isEmpty }) { $1 }
+        for definition in definitions {
+            let variable: String = definition.environmentName(prefix: environmentPrefix ?? "")
+            var given: [(source: String, text: String)] = variables.removeValue(forKey: variable).map { [(variable, $0)] } ?? []
+            if let setting = settings.settings[definition.name] { given.insert(("--" + setting.writtenName, setting.text), at: 0) }
+            for (source, text) in given where !["config-file", "environment-file"].contains(definition.name) {
+                settings.warn("\(source) is ignored: --config-file is given, so only the settings in the file apply")
+                settings.ignore(definition.name, text, label: source, .besideFile)
+            }
+        }
+        for (variable, text) in variables.ordered(by: { $0.key < $1.key }) {
+            settings.ignore(String(variable.dropFirst(prefix.count)), text, label: "the environment variable \(variable)", .unknown)
         }
     }
 
@@ -112,6 +123,10 @@ package struct FlagSet: Sendable {
         guard let path = path("environment-file", settings, environment), let prefix = environmentPrefix else { return environment }
         let file = try EnvironmentFile(path: path)
         for warning in file.warnings { settings.warn(warning) }
+        for (name, text, place) in file.otherLines {
+            let bare: Substring = name.uppercased().hasPrefix(prefix + "_") ? name.dropFirst(prefix.count + 1) : name[...]
+            settings.ignore(String(bare), text, label: place, .overridden("expected \(prefix)_NAME=value"))
+        }
         for name in file.variables.keys { settings.commentPlaces[name] = file.commentPlaces[name] }
         settings.isFileEmpty = !file.variables.contains { $0.key.hasPrefix(prefix + "_") && !$0.value.isEmpty }
         return environment.filter { file.variables[$0.name] == nil } + file.variables.map { (name: $0.key, value: $0.value) }
@@ -126,7 +141,9 @@ package struct FlagSet: Sendable {
             uniquingKeysWith: { first, _ in first })
         for (variable, text) in environment.ordered(by: { $0.name < $1.name }) where variable.hasPrefix(prefix + "_") {
             guard let definition = variables[variable] else {
-                guard settings.warnings.count < FlagSettings.warningsMax, !Self.isServiceVariable(variable, text) else { continue }
+                guard !Self.isServiceVariable(variable, text) else { continue }
+                settings.ignore(String(variable.dropFirst(prefix.count + 1)), text, label: "the environment variable \(variable)", .unknown)
+                guard settings.warnings.count < FlagSettings.warningsMax else { continue }
                 let names = variables.keys.map { String($0.dropFirst(prefix.count + 1)) }
                 let nearest = suggestion(String(variable.dropFirst(prefix.count + 1)), among: names, prefix: prefix + "_")
                 settings.warn("unrecognized environment variable \(variable)" + nearest)

@@ -21,6 +21,7 @@ package struct FlagSettings: Sendable {
     private let definitions: [String: FlagDefinition]
     /// What should be logged at start.
     package internal(set) var warnings: [String] = []
+    package internal(set) var ignored: [IgnoredSetting] = []
     /// There is a file for settings, and it has none.
     package internal(set) var isFileEmpty = false
     /// The source of each variable whose value ends in what a shell takes for a comment.
@@ -38,6 +39,10 @@ package struct FlagSettings: Sendable {
     /// Each text once.
     package mutating func warn(_ text: String) {
         if warnings.count < Self.warningsMax, !warnings.contains(text) { warnings.append(text) }
+    }
+
+    package mutating func ignore(_ name: String, _ text: String, label: String, _ cause: IgnoredSetting.Cause) {
+        if ignored.count < 10 * Self.warningsMax, let setting = IgnoredSetting(name, text, label: label, cause) { ignored.append(setting) }
     }
 
     mutating func set(_ name: String, _ setting: Setting) { settings[name] = setting }

@@ -29,7 +29,9 @@ struct YAMLMapping {
         }
         if written.remove(pair.key) != nil {
             warnings.append(YAMLError(line: pairs[position].line, reason: "\(pair.key) is ignored: \(replacement())"))
+            let earlier: YAMLNode.Pair = YAMLNode.Pair(key: pair.key, line: pairs[position].line, value: pairs[position].value)
+            pairs[position].replaced.append(earlier)
         }
-        pairs[position] = pair
+        (pairs[position].line, pairs[position].value) = (pair.line, pair.value)
     }
 }

@@ -13,6 +13,10 @@ package struct YAMLNode: Sendable, Equatable {
         package var key: String
         package var line: Int
         package var value: YAMLNode
+        /// The pairs with the same key that were written before this one.
+        package var replaced: [Pair] = []
+
+        package init(key: String, line: Int, value: YAMLNode) { (self.key, self.line, self.value) = (key, line, value) }
     }
 
     package var content: Content
@@ -50,6 +54,8 @@ package struct YAMLDocument {
     package var root: YAMLNode
     /// What was read but has no effect: overridden keys and further documents.
     package var warnings: [YAMLError] = []
+    /// The further documents, as far as they can be read.
+    package var laterRoots: [YAMLNode] = []
 }
 
 /// A mistake in a YAML text, and its line.

@@ -23,6 +23,7 @@ package struct YAMLParser: ~Copyable {
     private var anchors: [String: Measured] = [:]
     private var aliasedBytes = 0
     private var warnings: [YAMLError] = []
+    private var laterRoots: [YAMLNode] = []
 
     private static let depthMax = 32
     /// What all aliases together may expand to. A few lines of nested aliases can stand for billions of values.
@@ -73,7 +74,7 @@ package struct YAMLParser: ~Copyable {
             do throws(YAMLError) { return .success(try firstDocument()) } catch { return .failure(error) }
         }
         dropEvent()
-        return YAMLDocument(root: try result.get(), warnings: warnings)
+        return YAMLDocument(root: try result.get(), warnings: warnings, laterRoots: laterRoots)
     }
 
     private mutating func firstDocument() throws(YAMLError) -> YAMLNode {
@@ -84,21 +85,21 @@ package struct YAMLParser: ~Copyable {
         try advance()
         let root = try node(depth: 0).node
         try expect(YAML_DOCUMENT_END_EVENT, "the end of the document")
-        let end = line
-        if (try? isRestEmpty()) != true {
+        let (end, ofFirst): (Int, [YAMLError]) = (line, warnings)
+        let isReadable: Bool = (try? readRest()) != nil
+        warnings = ofFirst
+        if !isReadable || !laterRoots.isEmpty {
             warnings.append(YAMLError(line: end, reason: "the first document ends here, and what follows is ignored"))
         }
         return root
     }
 
-    private mutating func isRestEmpty() throws(YAMLError) -> Bool {
-        while true {
-            try advance()
+    private mutating func readRest() throws(YAMLError) {
+        while try advance(before: YAML_STREAM_END_EVENT) {
             switch unsafe event.type {
-            case YAML_STREAM_END_EVENT: return true
             case YAML_DOCUMENT_START_EVENT, YAML_DOCUMENT_END_EVENT: continue
             case YAML_SCALAR_EVENT where unsafe event.data.scalar.length == 0: continue
-            default: return false
+            default: laterRoots.append(try node(depth: 0).node)
             }
         }
     }

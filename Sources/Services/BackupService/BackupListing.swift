@@ -14,7 +14,7 @@ struct BackupListing {
 
     static let command = Command("list", "Show the backups, the oldest first", examples: "etcd-backup list --to /backup -w json", flags: flags) {
         input in
-        StoredBackups.reporting(input) { flags, _, storage throws(BackupFailure) in try run(flags, storage) }
+        StoredBackups.reporting(input) { flags, settings, storage throws(BackupFailure) in try run(flags, settings, storage) }
     }
 
     private let catalogue: Catalogue
@@ -22,7 +22,7 @@ struct BackupListing {
     private let check: StorageCheck?
     private let breaks: [HistoryBreak]
 
-    private static func run(_ flags: CommandFlags, _ storage: any BackupStorage) throws(BackupFailure) {
+    private static func run(_ flags: CommandFlags, _ settings: StorageSettings, _ storage: any BackupStorage) throws(BackupFailure) {
         let (format, now) = (flags.text("write-out").lowercased(), Clock.wallNanoseconds / 1_000_000_000)
         guard ["table", "json", "simple"].contains(format) else {
             throw BackupFailure(.storage, "--write-out is \"\(flags.text("write-out"))\": must be table, json or simple")
@@ -32,7 +32,7 @@ struct BackupListing {
         if flags.bool("verify") {
             guard !listed.backups.isEmpty else { throw BackupFailure(.storage, "there are no backups in \(storage.place)") }
             let reader = try BackupReader(storage, identity: flags.text("identity"))
-            check = try StorageCheck(listed, in: storage, reader, scratch: scratch(flags), now: now)
+            check = try StorageCheck(listed, in: storage, reader, scratch: scratch(flags, settings), now: now)
         }
         let listing = BackupListing(catalogue: check?.catalogue ?? listed, check: check, breaks: listed.breaks(by: now).filter(\.isCertain))
         StandardStreams.output(flags.bool("periods") ? listing.periods(format) : listing.backups(format))
@@ -41,9 +41,9 @@ struct BackupListing {
     }
 
     /// Whoever checks backups may be unable to write to their folder.
-    private static func scratch(_ flags: CommandFlags) -> String {
+    private static func scratch(_ flags: CommandFlags, _ settings: StorageSettings) -> String {
         let temporary = ProcessEnvironment.all.first { $0.name == "TMPDIR" && !$0.value.isEmpty }?.value ?? "/tmp"
-        let places = flags.text("work-dir").isEmpty ? [flags.text("to"), temporary] : [flags.text("work-dir")]
+        let places = [settings.workDirectory] + (flags.text("work-dir").isEmpty ? [temporary] : [])
         return places.first { (try? BackupCopy.unnamed(in: $0)) != nil } ?? places[places.count - 1]
     }
 

@@ -16,7 +16,7 @@ struct BackupRun {
     var willStore: (Backup, Int64) -> Void = { _, _ in }
 
     func make(in storage: any BackupStorage) throws(BackupFailure) -> Backup {
-        let work = try WorkDirectory(in: settings.workDirectory)
+        let work = try WorkDirectory(of: settings.storage)
         defer { work.clear() }
         let source = SnapshotSource(configuration: settings.client, logger: logger)
         let members = source.members()

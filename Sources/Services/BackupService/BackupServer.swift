@@ -37,7 +37,7 @@ struct BackupServer {
         do throws(SystemError) { try startBackups() } catch { throw StartError("\(error)") }
         try service.run { [settings, changes, logger] signal in
             changes?.stop(logger: logger)
-            WorkDirectory.clearOwn(in: settings.workDirectory)
+            WorkDirectory.clearOwn(of: settings.storage)
             leave(settings.isOnce ? 128 + signal : 0)
         }
         return 0

@@ -78,7 +78,7 @@ struct BackupSettings: Sendable {
 
     init(_ given: CommandFlags, environment: [(name: String, value: String)]) throws(UsageError) {
         let flags = try Self.completed(given, Self.flags, environment)
-        storage = try StorageSettings(flags, environment: environment)
+        storage = try StorageSettings(flags, environment: environment, isEncrypted: !flags.text("encrypt-to").isEmpty)
         firstClient = try Self.client(flags)
         passwordFile = flags.text("password-file")
         interval = flags.duration("interval")

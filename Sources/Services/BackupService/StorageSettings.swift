@@ -1,6 +1,8 @@
 import CommandLine
 import EtcdBase
 import EtcdPlatform
+import Glibc
+import Offline
 
 /// Where backups are kept, from flags and environment variables.
 struct StorageSettings: Sendable {
@@ -10,8 +12,10 @@ struct StorageSettings: Sendable {
     }
 
     let place: Place
-    /// For snapshots that are not verified yet.
+    /// For snapshots that are not verified yet. They are plain, so this is never in the folder of encrypted backups.
     let workDirectory: String
+    /// The name of this service's own folder in `workDirectory`.
+    let workName: String
 
     var isFolder: Bool { if case .folder = place { true } else { false } }
 
@@ -49,11 +53,11 @@ struct StorageSettings: Sendable {
         CommandFlag("s3-part-mib", nil, .uint, "256", "upload larger backups in parts of this many MiB"),
         CommandFlag(
             "work-dir", nil, .string, "",
-            "directory for trial restores, with space for two snapshots; defaults to the folder of --to, or the temporary directory for s3://"),
+            "directory for trial restores, with space for two snapshots; defaults to --to, or to TMPDIR for s3:// and encrypted backups"),
     ]
 
     /// Requires flags that have been completed from the environment.
-    init(_ flags: CommandFlags, environment: [(name: String, value: String)]) throws(UsageError) {
+    init(_ flags: CommandFlags, environment: [(name: String, value: String)], isEncrypted: Bool) throws(UsageError) {
         let text = flags.text("to")
         guard !text.isEmpty else { throw UsageError("--to is missing: name a folder for the backups, or s3://bucket/prefix", status: 2) }
         let isFolder = !text.contains("://")
@@ -63,8 +67,16 @@ struct StorageSettings: Sendable {
             if first.lowercased().hasPrefix("s3:") { throw BackupSettings.mistake("to", text, "a bucket is written s3://bucket/prefix") }
         }
         place = isFolder ? .folder(text) : .bucket(try Bucket(text, flags, environment))
-        let usual = isFolder ? text : environment.first { $0.name == "TMPDIR" && !$0.value.isEmpty }?.value ?? "/tmp"
-        workDirectory = flags.text("work-dir").isEmpty ? usual : flags.text("work-dir")
+        let temporary: String = environment.first { $0.name == "TMPDIR" && !$0.value.isEmpty }?.value ?? "/tmp"
+        let wanted: String = flags.text("work-dir").isEmpty && isFolder ? text : flags.text("work-dir")
+        let isTemporary: Bool = wanted.isEmpty || isEncrypted && isFolder && PathText.isInside(wanted, text)
+        workDirectory = isTemporary ? temporary : wanted
+        guard !isEncrypted || !isFolder || !PathText.isInside(workDirectory, text) else {
+            throw BackupSettings.mistake("to", text, "it would hold plain copies in \(temporary); give a --work-dir outside of it")
+        }
+        // The temporary directory is shared with the services of other clusters and users.
+        let owner: [UInt8] = Array("\(getuid()) \(isFolder ? PathText.absolute(text) : text)".utf8)
+        workName = WorkDirectory.name + (isTemporary ? "-" + String(CRC32C.checksum(owner.rawSpan), radix: 16) : "")
     }
 
     /// Reads the files with credentials and settings anew, since they are replaced while the service runs.

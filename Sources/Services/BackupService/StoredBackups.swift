@@ -118,7 +118,7 @@ enum StoredBackups {
         do throws(UsageError) {
             let environment = ProcessEnvironment.all
             let flags = try BackupSettings.completed(input.flags, fetchFlags + BackupListing.flags, environment)
-            let settings = try StorageSettings(flags, environment: environment)
+            let settings = try StorageSettings(flags, environment: environment, isEncrypted: !flags.text("identity").isEmpty)
             // These commands have no loop that would take signals.
             Signals.unblock()
             do throws(BackupFailure) { try body(flags, settings, try settings.open(logger: Logger(level: .error))) } catch {

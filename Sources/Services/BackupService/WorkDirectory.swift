@@ -14,8 +14,12 @@ struct WorkDirectory: ~Copyable {
     var packed: String { path + "/packed" }
     var trial: String { path + "/trial" }
 
-    init(in parent: String) throws(BackupFailure) {
-        let path = "\(parent)/\(Self.name)"
+    init(of storage: StorageSettings) throws(BackupFailure) {
+        let path = Self.path(of: storage)
+        // A run without encryption, or with another work directory, may have been killed in the backups' folder.
+        if case .folder(let folder) = storage.place, Files.stamp("\(folder)/\(Self.name)") != nil {
+            if let lock = try? Self.locked("\(folder)/\(Self.name)") { withExtendedLifetime(lock) { Self.clear("\(folder)/\(Self.name)") } }
+        }
         self.init(path, lock: try Self.locked(path))
     }
 
@@ -44,7 +48,9 @@ struct WorkDirectory: ~Copyable {
     func clear() { Self.clear(path) }
 
     /// For a process that is about to end while another thread of it works. What another process does there stays.
-    static func clearOwn(in parent: String) { if isOwned.load(ordering: .relaxed) { clear("\(parent)/\(name)") } }
+    static func clearOwn(of storage: StorageSettings) { if isOwned.load(ordering: .relaxed) { clear(path(of: storage)) } }
+
+    private static func path(of storage: StorageSettings) -> String { "\(storage.workDirectory)/\(storage.workName)" }
 
     /// This process holds the lock.
     private static let isOwned = Atomic(false)

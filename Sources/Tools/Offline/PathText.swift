@@ -9,6 +9,19 @@ package enum PathText {
         return "/" + parts.joined(separator: "/")
     }
 
+    /// Whether `path` is `folder` or lies below it, also by way of links. Neither has to exist.
+    package static func isInside(_ path: String, _ folder: String) -> Bool {
+        func parts(_ path: String) -> [Substring] {
+            let all: [Substring] = absolute(path).split(separator: "/")
+            for count in all.indices.reversed() {
+                guard let real = resolved("/" + all[...count].joined(separator: "/")) else { continue }
+                return real.split(separator: "/") + all[count...].dropFirst()
+            }
+            return all
+        }
+        return parts(path).starts(with: parts(folder))
+    }
+
     /// Without links; nil if there is no such file.
     static func resolved(_ path: String) -> String? {
         guard let text = unsafe realpath(path, nil) else { return nil }

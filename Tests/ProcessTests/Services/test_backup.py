@@ -231,6 +231,32 @@ def test_interrupted_work_leaves_nothing_behind(member, client, tmp_path, end):
         halted.set()
 
 
+@pytest.mark.parametrize("flags", [[], ["--work-dir", "link/work"]])
+def test_the_folder_of_encrypted_backups_never_holds_a_plain_copy(member, client, tmp_path, flags):
+    fill(client)
+    halted, folder, temporary = threading.Event(), tmp_path / "shared", tmp_path / "temporary"
+    (folder / ".etcd-backup").mkdir(parents=True)
+    (folder / ".etcd-backup/snapshot.db").write_text("of a service that was killed")
+    flags = ["--encrypt-to", "age1hk0m83phn807m3aclmtegjaw2ylmz7e9g78me0l6fxs9kgq9astqaftxj8", *flags]
+
+    def halting(parts):
+        yield next(iter(parts))
+        halted.wait(PATIENCE)
+
+    with Distorted(member, halting) as distorted, Backup(distorted.address, folder, *flags) as service:
+        (service.directory / "link").symlink_to(folder)
+        service.environment["TMPDIR"] = str(temporary)
+        service.start()
+        until(lambda: any(copy.stat().st_size for copy in temporary.glob("*/snapshot.db")), service.log_tail)
+        # The service of another cluster does not wait for this one.
+        run("--once", "--to", tmp_path / "other", "--endpoints", member.address, *flags[:2], TMPDIR=str(temporary))
+        service.kill()
+        halted.set()
+    assert files(folder) == []
+    run("--once", "--to", folder, "--endpoints", member.address, *flags[:2], TMPDIR=str(temporary))
+    assert [name.endswith(".age") for name in files(folder)] == [True] and not list(temporary.glob("*/snapshot.db"))
+
+
 def test_a_cluster_that_comes_late_gets_its_backup(stopped, tmp_path):
     with Backup(stopped.address, tmp_path, "--interval", "10s") as service:
         service.start()

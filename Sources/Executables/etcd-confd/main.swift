@@ -3,5 +3,6 @@ import Confd
 import EtcdPlatform
 
 CrashReport.install()
+VisiblePasswords.mask()
 Signals.block()
 ConfdProgram.run(Array(Swift.CommandLine.arguments.dropFirst()), calledAs: Swift.CommandLine.arguments.first ?? "")

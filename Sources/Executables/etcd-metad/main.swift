@@ -3,5 +3,6 @@ import EtcdPlatform
 import Metad
 
 CrashReport.install()
+VisiblePasswords.mask()
 Signals.block()
 MetadProgram.run(Array(Swift.CommandLine.arguments.dropFirst()))

@@ -3,5 +3,6 @@ import EtcdPlatform
 import Proxy
 
 CrashReport.install()
+VisiblePasswords.mask()
 Signals.block()
 ProxyProgram.run(Array(Swift.CommandLine.arguments.dropFirst()))

@@ -1,4 +1,5 @@
 import CommandLine
 
 CrashReport.install()
+VisiblePasswords.mask()
 SuiteProgram.run(Swift.CommandLine.arguments)

@@ -4,5 +4,6 @@ import Member
 import Proxy
 
 CrashReport.install()
+VisiblePasswords.mask()
 Signals.block()
 EtcdProgram.run(Array(Swift.CommandLine.arguments.dropFirst()), commands: ProxyProgram.commandsOfEtcd, proxy: ProxyProgram.serveAsEtcd)

@@ -2,4 +2,5 @@ import CommandLine
 import EtcdctlCommands
 
 CrashReport.install()
+VisiblePasswords.mask()
 EtcdctlProgram.run(Array(Swift.CommandLine.arguments.dropFirst()))

@@ -2,4 +2,5 @@ import CommandLine
 import EtcdutlCommands
 
 CrashReport.install()
+VisiblePasswords.mask()
 EtcdutlProgram.run(Array(Swift.CommandLine.arguments.dropFirst()))

@@ -46,14 +46,14 @@ package struct ListedSettings: Sendable {
             if !isInEnvironment { added.append("--\(name)=\(setting.text)") }
         }
         let given = flags.flatMap { flag -> [String] in
-            let shown = Self.masked(flag.value, of: Self.variable(flag.name))
+            let shown = PasswordMask.apply(to: flag.value, named: Self.variable(flag.name))
             return shown == flag.value ? flag.words : ["--\(flag.name)=\(shown)"]
         }
         return [program] + given + added
     }
 
     package var environment: Environment {
-        var variables: Environment = givenEnvironment.map { ($0.name, Self.masked($0.value, of: $0.name)) }
+        var variables: Environment = givenEnvironment.map { ($0.name, PasswordMask.apply(to: $0.value, named: $0.name)) }
         for definition in Self.definitions {
             let variable = Self.variable(definition.name)
             let text = inForce[definition.name].flatMap { $0.origin == .commandLine ? nil : $0.text } ?? ""
@@ -73,16 +73,6 @@ package struct ListedSettings: Sendable {
     }
 
     private static func variable(_ flag: String) -> String { EtcdFlags.set.definition(of: flag)?.environmentName(prefix: "ETCD") ?? "" }
-
-    private static func masked(_ value: String, of variable: String) -> String {
-        if variable.hasPrefix("ETCD"), !value.isEmpty {
-            if variable.hasSuffix("_PASSWORD") { return PasswordMask.text }
-            if variable.hasSuffix("_USER"), let colon = value.utf8.firstIndex(of: UInt8(ascii: ":")) {
-                return String(decoding: value.utf8[...colon], as: UTF8.self) + PasswordMask.text
-            }
-        }
-        return PasswordMask.apply(to: value, needsScheme: !variable.uppercased().hasSuffix("_PROXY"))
-    }
 }
 
 /// A flag on a command line, with its value. A word that is no flag has an empty name.

@@ -15,12 +15,13 @@ package enum OwnListing {
         let (words, environment) = (Swift.CommandLine.arguments, ProcessEnvironment.all)
         let listed = ListedSettings(words: words, environment: environment, settings: settings)
         let canChange = settings.isFromFile || !settings.text("environment-file").isEmpty
-        guard canChange || listed.words != words || lines(listed.environment) != lines(environment) else { return nil }
+        let shown: [String] = PasswordMask.apply(toArguments: words) + lines(environment).map(PasswordMask.apply(toVariable:))
+        guard canChange || listed.words + lines(listed.environment) != shown else { return nil }
         do throws(SystemError) {
             let listing = try ProcessListing(arguments: listed.words, environment: lines(listed.environment), spareBytes: canChange ? spareBytes : 0)
             state.withLock { $0 = (listed, listing) }
             return nil
-        } catch { return "\(outdated), and passwords in arguments and variables are not masked there: \(error)" }
+        } catch { return "\(outdated): \(error)" }
     }
 
     /// These flags are now in force as `settings` has them. Returns a warning if they cannot be shown.

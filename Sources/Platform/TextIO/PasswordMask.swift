@@ -1,6 +1,47 @@
-/// Keeps the passwords in URLs out of messages and out of the process list.
+/// Keeps passwords out of messages and out of the process list, for all programs.
 package enum PasswordMask {
     package static let text = "xxxxx"
+
+    /// The value of a flag or a variable, without the secret that its name or its form reveals.
+    package static func apply(to value: String, named name: String) -> String {
+        let name: String = name.lowercased()
+        let isToken: Bool = name.hasPrefix("aws_") && name.hasSuffix("_token")
+        if isToken || ["password", "passwd", "secret", "secret_access_key"].contains(where: name.hasSuffix) { return value.isEmpty ? "" : text }
+        let isLogin: Bool = name == "u" || name.hasSuffix("user") || name.hasSuffix("username")
+        return isLogin ? apply(toLogin: value) : apply(to: value, needsScheme: !name.hasSuffix("_proxy"))
+    }
+
+    /// A command line, word by word. The flags are known by their names alone, so that this needs no parser.
+    package static func apply(toArguments words: [String]) -> [String] {
+        var (flag, addsUser): (String, Bool) = ("", false)
+        return words.enumerated().map { position, word in
+            let earlier: String = flag
+            let name: Substring = word.drop { $0 == "-" }.prefix { $0 != "=" }
+            flag = word.hasPrefix("-") && name.endIndex == word.endIndex ? String(name) : ""
+            addsUser = addsUser || word == "add" && words[..<position].contains("user")
+            // A password may begin with a dash. `--no-password` has no value.
+            let asValue: String = earlier.hasPrefix("no-") ? word : apply(to: word, named: earlier)
+            guard asValue == word else {
+                flag = ""
+                return asValue
+            }
+            guard word.hasPrefix("-") else { return addsUser && earlier != "endpoints" ? apply(toLogin: word) : word }
+            guard name.endIndex < word.endIndex else { return word }
+            return word[...name.endIndex] + apply(to: String(word[name.endIndex...].dropFirst()), named: String(name))
+        }
+    }
+
+    /// For `NAME=value`.
+    package static func apply(toVariable line: String) -> String {
+        guard let equals = line.utf8.firstIndex(of: UInt8(ascii: "=")) else { return line }
+        let name: String = String(decoding: line.utf8[..<equals], as: UTF8.self)
+        return name + "=" + apply(to: String(decoding: line.utf8[equals...].dropFirst(), as: UTF8.self), named: name)
+    }
+
+    /// For `name:password`.
+    private static func apply(toLogin login: String) -> String {
+        login.utf8.firstIndex(of: UInt8(ascii: ":")).map { String(decoding: login.utf8[...$0], as: UTF8.self) + text } ?? login
+    }
 
     /// Replaces the password of each `scheme://user:password@host`. With `needsScheme` false, the scheme may be missing, as in a proxy's address.
     ///

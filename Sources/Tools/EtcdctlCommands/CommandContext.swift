@@ -181,7 +181,9 @@ final class CommandContext {
             if value.isEmpty, ComposeEnvironment() != nil { continue }
             // An empty variable sets nothing.
             guard let flag = known[variable], !value.isEmpty else {
-                logger.warn("unrecognized environment variable", ["environment-variable": .string("\(variable)=\(value)")])
+                // Its name may be a mistyped one for a password.
+                let shown: String = value.isEmpty ? "" : PasswordMask.text
+                logger.warn("unrecognized environment variable", ["environment-variable": .string("\(variable)=\(shown)")])
                 continue
             }
             if let fault = invocation.supply(flag, value) {
@@ -196,9 +198,7 @@ final class CommandContext {
     private func printSettings() {
         let shown = EtcdctlProgram.globalFlags.filter { !$0.isHidden }.map(\.name) + inherited
         for name in shown.ordered() {
-            var value = invocation.printed(name)
-            if name == "password", !value.isEmpty { value = "<hidden>" }
-            if name == "user", let colon = value.firstIndex(of: ":") { value = value[...colon] + "<hidden>" }
+            let value: String = PasswordMask.apply(to: invocation.printed(name), named: name)
             Terminal.error("\(CommandContext.variable(name))=\(value)\n")
         }
     }

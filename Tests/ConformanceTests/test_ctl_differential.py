@@ -45,6 +45,8 @@ def same_everywhere(both, steps, tmp_path):
             cwd = tmp_path / f"{side.label}-{client}"
             cwd.mkdir()
             got = play(client, side, steps, cwd)
+            if client == "official":
+                got = [tuple(with_masked_variables(part) if isinstance(part, str) else part for part in step) for step in got]
             if wanted is None:
                 wanted = got
             for expected, actual in zip(wanted, got):
@@ -62,6 +64,11 @@ def without_progress(text):
 
 def without_missing_line(text):
     return re.sub(DIFFERENCES["a transaction that ends early"].ours, "", text)
+
+
+def with_masked_variables(text):
+    expected = DIFFERENCES["the value of an unknown variable"]
+    return re.sub(expected.reference, expected.ours, text)
 
 
 def without_range_warning(text):

@@ -1,5 +1,5 @@
+import EtcdPlatform
 import Glibc
-import TextIO
 
 /// Masks the passwords that the process list shows in this process's arguments and variables.
 ///

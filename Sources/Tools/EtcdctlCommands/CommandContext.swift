@@ -198,7 +198,7 @@ final class CommandContext {
     private func printSettings() {
         let shown = EtcdctlProgram.globalFlags.filter { !$0.isHidden }.map(\.name) + inherited
         for name in shown.ordered() {
-            let value: String = PasswordMask.apply(to: invocation.printed(name), named: name)
+            let value: String = PasswordMask.apply(to: invocation.printed(name), named: name).replacing(PasswordMask.text, with: "<hidden>")
             Terminal.error("\(CommandContext.variable(name))=\(value)\n")
         }
     }

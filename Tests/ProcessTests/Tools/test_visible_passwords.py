@@ -70,3 +70,9 @@ def test_a_password_that_is_shorter_than_the_mask_moves_no_other_word(guarded):
 def test_etcdctl_does_not_print_the_value_of_an_unknown_variable(guarded, variable):
     errors = ctl(guarded, "--user", f"root:{PASSWORD}", "--debug", "get", "key", **{variable: f"root:{PASSWORD}"}).stderr.decode()
     assert variable in errors and PASSWORD not in errors
+
+
+@pytest.mark.parametrize("words", ["--endpoints http://root:{}@127.0.0.1:1 --command-timeout 100ms get a", "-user=root:{} get a"])
+def test_nor_a_password_in_an_error(words):
+    done = subprocess.run([paths.ETCDCTL, *words.format(PASSWORD).split()], env={}, capture_output=True, text=True, timeout=PATIENCE)
+    assert done.returncode != 0 and "root:xxxxx" in done.stderr and PASSWORD not in done.stderr

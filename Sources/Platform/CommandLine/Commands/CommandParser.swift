@@ -1,4 +1,5 @@
 import EtcdBase
+import EtcdPlatform
 
 /// Finds the command that a command line names, and parses its flags.
 struct CommandParser {
@@ -156,7 +157,8 @@ struct CommandParser {
         var rest = word.dropFirst()
         while let letter = rest.popFirst() {
             guard let flag = parsed.flags.known.values.first(where: { $0.shorthand == letter }) else {
-                throw .flag("unknown shorthand flag: '\(letter)' in -\(String(letter) + rest)")
+                let word: String = PasswordMask.apply(toArguments: ["-" + String(letter) + rest])[0]
+                throw .flag("unknown shorthand flag: '\(letter)' in \(word)")
             }
             if rest.hasPrefix("=") { return try set(flag, String(rest.dropFirst()), into: &parsed) }
             if flag.kind == .bool {

@@ -1,3 +1,5 @@
+import EtcdPlatform
+
 /// A mistake in the command line, the environment or the configuration. The message names the value and its origin, and says what
 /// to do. A password in a URL is masked.
 package struct UsageError: Error, Equatable, CustomStringConvertible, Sendable {

@@ -43,7 +43,7 @@ package enum LogFormat: String, Sendable {
 
     private static func append(_ value: LogValue, to out: inout ByteBuffer) {
         switch value {
-        case .string(let text): out.append(jsonString: text)
+        case .string(let text): out.append(jsonString: PasswordMask.apply(to: text))
         case .int(let number): out.append(String(number))
         case .uint(let number): out.append(String(number))
         case .double(let number): number.isFinite ? out.append("\(number)") : out.append(jsonString: "\(number)")
@@ -53,7 +53,7 @@ package enum LogFormat: String, Sendable {
             out.append("[")
             for (index, text) in texts.enumerated() {
                 if index > 0 { out.append(",") }
-                out.append(jsonString: text)
+                out.append(jsonString: PasswordMask.apply(to: text))
             }
             out.append("]")
         }

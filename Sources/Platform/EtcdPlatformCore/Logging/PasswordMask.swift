@@ -1,4 +1,4 @@
-/// Keeps passwords out of messages and out of the process list, for all programs.
+/// Keeps passwords out of messages, logs and the process list, for all programs.
 package enum PasswordMask {
     package static let text = "xxxxx"
 

@@ -41,6 +41,15 @@ def test_only_a_certificate_that_a_member_could_serve_with_is_admitted(authority
         until(lambda: "--peer-cert-allowed-cn" in member.log(), member.log_tail)
 
 
+def test_an_empty_name_is_no_host(authority, tmp_path):
+    alice = authority.issue("alice", [])
+    subprocess.run(["openssl", "req", "-x509", "-key", alice.key, "-subj", "/CN=alice", "-CA", authority.certificate, "-CAkey", authority.key,
+                    "-addext", "subjectAltName=DER:30:02:82:00", "-out", tmp_path / "empty.pem"], check=True, capture_output=True)
+    with member_of(authority, "--peer-skip-client-san-verification") as member:
+        assert not is_admitted(member.start(), authority, dataclasses.replace(alice, certificate=tmp_path / "empty.pem"))
+        until(lambda: "names no host" in member.log(), member.log_tail)
+
+
 def test_listed_names_decide_alone(authority):
     own = authority.issue("m", [], "clientAuth")
     with member_of(authority, "--peer-cert-allowed-cn=m", "--peer-client-cert-file", own.certificate, "--peer-client-key-file", own.key) as member:

@@ -254,6 +254,7 @@ def test_members_with_these_certificates_have_a_quorum(clusters, tmp_path, recip
     identity = Identity("member", own.certificate, own.key, 0)
     security = Security(Identity("trusted", own.trusted, own.trusted, 0), identity, client=identity)
     flags = ["--peer-client-cert-file", str(client.certificate), "--peer-client-key-file", str(client.key)]
+    flags += ["--peer-cert-allowed-cn=server,client"] if recipe is by_easyrsa else []
     flags += ["--tls-max-version=TLS1.2"] if own.label == "TLS1.2" else []
     # A quorum of two needs both: each has to accept the other.
     cluster = clusters("ours", "3.5.16", secure=lambda _: security, flags=flags, start=False)

@@ -16,7 +16,10 @@ struct MemberCertificateRule {
         func isValid(_ chain: [Certificate], _ purpose: ChainSearch.Purpose, _ trusted: CertificatePool) -> Bool {
             (try? ChainSearch.verify(chain, for: purpose, trusted: trusted, now: now)) != nil
         }
-        let (trusted, hasHost): (CertificatePool, Bool) = (CertificatePool(ofMembers), !chain[0].hosts.isEmpty)
+        var hosts: Certificate.Hosts = chain[0].hosts
+        // cfssl writes an empty name for the list [""], which its guides give to clients.
+        hosts.names.removeAll(where: \.isEmpty)
+        let (trusted, hasHost): (CertificatePool, Bool) = (CertificatePool(ofMembers), !hosts.isEmpty)
         if hasHost, isValid(chain, .server, trusted) { return nil }
         // The members' authority may be an intermediate one of the clients, which a client would leave out here.
         guard isValid(chain, .client, trusted), isValid(chain + ofMembers, .client, ofClients) else { return nil }

@@ -99,7 +99,7 @@ class Gateways:
 
 @pytest.fixture(scope="module")
 def gateways(nameless):
-    pair = Pair(flags=[*WITH_USERS, "--unsafe-no-fsync"], security=nameless).start()
+    pair = Pair(flags=[*WITH_USERS, "--unsafe-no-fsync", "--cors=*"], security=nameless).start()
     yield Gateways(pair)
     pair.close()
 
@@ -309,6 +309,10 @@ def test_listed_origins_and_hosts():
                 for side in pair.sides:
                     status, headers, _ = ask(side.server.endpoint + "/v3/kv/range", "POST", b'{"key":"YQ=="}', fields)
                     answers.append((status, headers.get("Access-Control-Allow-Origin")))
+                if origin == "http://evil.example" and answers[0][0] == 200:
+                    expected = DIFFERENCES["a web page that --cors does not list"]
+                    assert answers == [(expected.reference, None), (expected.ours, None)], expected.reason
+                    continue
                 pair.same(str(fields), *answers)
                 # With TLS the certificate protects a browser from other names for this address.
                 assert answers[0][0] == (421 if "evil" in host and not pair.ours.server.security else 200)

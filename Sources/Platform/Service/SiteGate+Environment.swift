@@ -9,7 +9,7 @@ extension SiteGate {
             let text: String = ProcessEnvironment.all.first { $0.name == name }?.value ?? ""
             return text.split(separator: ",").map { String($0).withoutOuterWhitespace }
         }
-        var rules: SiteRules = SiteRules(cors: list("ETCD_CORS"), hostWhitelist: list("ETCD_HOST_WHITELIST"))
+        var rules: SiteRules = SiteRules(cors: list("ETCD_CORS"), hostWhitelist: list("ETCD_HOST_WHITELIST"), from: .variables)
         rules.hasStatusPages = hasStatusPages
         return SiteGate(rules)
     }

@@ -45,7 +45,7 @@ struct BrowserRules {
         guard source.isForeign, !(isForFile && followsLink), !isOwnPage(head, source, isForFile: isForFile) else { return nil }
         let text: String =
             "\(RequestSource.name(ofPage: source.origin)) may not use the console at "
-            + "\(source.host). A reverse proxy must forward the original Host header"
+            + "\(source.host). If a reverse proxy without TLS is in front, list its host name in --host-whitelist"
         return Failure.answer(GRPCCode.permissionDenied, text)
     }
 

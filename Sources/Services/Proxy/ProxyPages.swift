@@ -66,7 +66,8 @@ final class ProxyPages: HTTPService {
     private func forward(_ stream: StreamHandle, _ request: HTTPRequest) {
         let isJSON: Bool = mayForwardJSON && ["/v3/", "/v3beta/", "/v3alpha/"].contains(where: request.path.hasPrefix)
         guard isJSON || Self.isOfMembers(request.path) else { return answer(stream, 404, "text/plain; charset=utf-8", "404 page not found\n") }
-        guard !hasNamespace || SiteRules.isStatusPath(request.path) else {
+        // Members leave the details out of a timeline that is forwarded.
+        guard !hasNamespace || SiteRules.isStatusPath(request.path) || request.path == "/debug/timeline" else {
             return answer(stream, 403, "text/plain; charset=utf-8", "\(Namespace.refusalText), to which this path cannot be limited: ask a member\n")
         }
         guard !isReadOnly || ["GET", "HEAD"].contains(request.method) else {

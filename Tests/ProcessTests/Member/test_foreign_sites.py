@@ -79,6 +79,8 @@ def test_only_what_a_closed_member_names_gets_in_by_any_way(closed, way):
         server = closed if way == "member" else serving(stack.enter_context(before(closed, way)).start())
         assert statuses(server, {"Origin": FOREIGN}) == statuses(server, {"Origin": "null"}) == {403}
         assert statuses(server, {"Sec-Fetch-Site": "same-site"}) == {403}
+        referred = [http(server.endpoint + "/v2/keys/", headers=BROWSER | {"Referer": page + "/a"})[0] for page in (FOREIGN, server.endpoint)]
+        assert referred == [403, 200]
         assert statuses(server, rebound("foreign.test")) == statuses(server, {"Host": "foreign.test"} | BROWSER) == {421}
         assert statuses(server, rebound("nas")) == {421}
         assert statuses(server, {"Origin": GOOD}) == {200}

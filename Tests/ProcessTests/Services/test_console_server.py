@@ -191,8 +191,8 @@ def test_only_addresses_and_known_host_names_reach_the_console(console):
         same_site = {"Host": host, "Origin": f"http://{host}"}
         for reply in (ask(console, "GET", "/ui/", headers=same_site), post(console, "v3/kv/range", same_site, key=b"a")):
             assert reply.status == 421 and f"--host-whitelist '*,{host.split(':')[0]}'" in reply.body.decode()
-        assert ask(console, "GET", "/version", headers={"Host": host}).status == 200
-        assert ask(console, "GET", "/version", headers={"Host": host, "User-Agent": "Mozilla/5.0"}).status == 421
+        assert ask(console, "GET", "/v2/keys/", headers={"Host": host}).status == 200
+        assert ask(console, "GET", "/v2/keys/", headers={"Host": host, "User-Agent": "Mozilla/5.0"}).status == 421
 
 
 @pytest.mark.parametrize("kind", ["member", "grpc"])
@@ -252,7 +252,8 @@ def test_the_page_reads_and_writes_v2_keys_and_nothing_else_of_that_api(console)
 def test_the_members_cors_headers_do_not_pass_the_proxys_console(stopped):
     stopped.flags += ["--cors", "*"]
     with Proxy("grpc", [stopped.start().address], "--enable-ui") as proxy:
-        assert ask(proxy.start(), "GET", "/v2/keys/").headers["Access-Control-Allow-Origin"] == "*"
+        page = {"Origin": "http://page.test"}
+        assert ask(proxy.start(), "GET", "/v2/keys/", headers=page).headers["Access-Control-Allow-Origin"] == page["Origin"]
         reply = get(proxy, "v2/keys/")
         assert reply.status == 200 and "Access-Control-Allow-Origin" not in reply.headers
 

@@ -47,6 +47,14 @@ package struct RequestSource: Hashable, Sendable {
     /// A page of another site has sent it. `site` counts first: it is also right behind a reverse proxy that changes the host.
     package var isForeign: Bool { site.map { $0 != "same-origin" && $0 != "none" } ?? Self.isForeign(origin, to: host) }
 
+    /// Without TLS and at other addresses than loopback, a browser's GET names its page only in the field Referer. Returns that page's origin if
+    /// it is another site's.
+    func foreignReferrer(_ head: borrowing RequestHead) -> String? {
+        guard isOfBrowser, origin == nil, site == nil, let referrer = head.text(of: "referer") else { return nil }
+        let page: String = referrer.split(separator: "/", maxSplits: 3, omittingEmptySubsequences: false).prefix(3).joined(separator: "/")
+        return Self.isForeign(page, to: host) ? page : nil
+    }
+
     /// Nobody outside can make the host name lead to this server (DNS rebinding). That holds for addresses and `localhost`. Names that public
     /// DNS cannot have, such as those of containers, count only for programs: another machine of the local network may answer for them.
     package var hasLocalHost: Bool {

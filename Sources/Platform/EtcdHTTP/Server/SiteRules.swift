@@ -6,6 +6,10 @@ import EtcdBase
 /// that the browser takes both for one site (DNS rebinding, CVE-2018-1099). gRPC calls are not looked at: no browser makes one without a
 /// preflight request, or without TLS.
 package struct SiteRules: Sendable {
+    /// Where the lists come from, for the advice in a refusal.
+    package enum Settings: Sendable { case ofMember, ofProxy, variables, none }
+
+    private let settings: Settings
     /// Nil: all.
     package var origins: [String]?
     /// The names under which browsers are served without TLS, beside addresses and `localhost`. In lower case.
@@ -19,7 +23,8 @@ package struct SiteRules: Sendable {
     /// `cors` and `hostWhitelist`: as they were given, so empty by default. `ownNames`: those of the server's URLs.
     ///
     /// A star allows all hosts only if it stands alone. Beside names, it lifts no more than etcd's own check.
-    package init(cors: [String] = [], hostWhitelist: [String] = [], ownNames: [String] = []) {
+    package init(cors: [String] = [], hostWhitelist: [String] = [], ownNames: [String] = [], from settings: Settings = .ofMember) {
+        self.settings = settings
         let hosts: [String] = hostWhitelist.filter { !$0.isEmpty }.map { $0.lowercased() }
         origins = cors.contains("*") ? nil : cors.filter { !$0.isEmpty }
         hostNames = ownNames.map { $0.lowercased() } + hosts
@@ -33,7 +38,8 @@ package struct SiteRules: Sendable {
         let source: RequestSource = RequestSource(head)
         // A listed page has its own host name in its origin, so it has rebound none.
         guard let origins, !origins.contains(where: { $0 == source.origin }) else { return nil }
-        if source.isForeign { return Self.refusal(ofPage: source) }
+        if source.isForeign { return refusal(ofPage: source.origin, at: source.host) }
+        if let page = source.foreignReferrer(head), !origins.contains(page) { return refusal(ofPage: page, at: source.host) }
         // With TLS, a foreign name lacks the certificate.
         guard !isSecure, !allowsAllHosts, source.isOfBrowser, !source.hasLocalHost else { return nil }
         return refusal(ofHostName: source.hostName)
@@ -43,9 +49,18 @@ package struct SiteRules: Sendable {
     package func refusal(ofHostName name: String) -> PlainAnswer? {
         // `*.example.com` stands for all names below that domain.
         guard !hostNames.contains(where: { $0 == name || $0.hasPrefix("*.") && name.hasSuffix($0.dropFirst()) }) else { return nil }
-        return Self.misdirected(
-            "the host name \"\(name)\" is not known here: use an IP address or TLS, or start the server with --host-whitelist '*,\(name)' "
-                + "(the variable is ETCD_HOST_WHITELIST; with Docker Compose: ETCD_HOSTS=\(name))")
+        let remedy: String = advice(flag: "host-whitelist", variable: "HOST_WHITELIST", "'*,\(name)'").map { ", or set \($0)" } ?? ""
+        let compose: String = settings == .none ? "" : " (with Docker Compose: ETCD_HOSTS=\(name))"
+        return Self.misdirected("the host name \"\(name)\" is not known here: use an IP address or TLS\(remedy)\(compose)")
+    }
+
+    private func advice(flag: String, variable: String, _ value: String) -> String? {
+        switch settings {
+        case .ofMember: "--\(flag) \(value) or ETCD_\(variable)"
+        case .ofProxy: "--\(flag) \(value) or ETCD_PROXY_\(variable)"
+        case .variables: "ETCD_\(variable)=\(value)"
+        case .none: nil
+        }
     }
 
     /// etcd's check of `--host-whitelist`, for requests without TLS to a port for clients.
@@ -66,7 +81,9 @@ package struct SiteRules: Sendable {
 
     /// These pages hold no keys.
     package static func isStatusPath(_ path: String) -> Bool {
-        if ["/health", "/livez", "/readyz", "/version", "/metrics", "/proxy/health", "/proxy/metrics"].contains(path) { return true }
+        if ["/health", "/livez", "/readyz", "/ready", "/faults", "/version", "/metrics", "/proxy/health", "/proxy/metrics"].contains(path) {
+            return true
+        }
         return ["/livez/", "/readyz/"].contains { path.hasPrefix($0) && path.dropFirst($0.count).allSatisfy { $0.isLetter || $0 == "_" } }
     }
 
@@ -76,11 +93,11 @@ package struct SiteRules: Sendable {
     }
 
     /// In the form of the JSON gateway's errors.
-    private static func refusal(ofPage source: RequestSource) -> PlainAnswer {
-        let page: String = RequestSource.name(ofPage: source.origin)
+    private func refusal(ofPage origin: String?, at host: String) -> PlainAnswer {
+        let remedy: String = advice(flag: "cors", variable: "CORS", "ORIGIN").map { "to allow it, set \($0)" } ?? "this port serves no web pages"
         var text = ByteBuffer()
         text.append("{\"code\":\(GRPCCode.permissionDenied),\"message\":")
-        text.append(jsonString: "\(page) may not send requests to \(source.host): name its origin in --cors (the variable is ETCD_CORS)")
+        text.append(jsonString: "\(RequestSource.name(ofPage: origin)) may not send requests to \(host): \(remedy)")
         text.append("}")
         return PlainAnswer(status: 403, headers: [("Content-Type", "application/json")], body: Bytes(text.freeze()))
     }
@@ -90,7 +107,7 @@ package struct SiteRules: Sendable {
 package final class SiteGate: RequestGate {
     private let rules: SiteRules
 
-    package init(_ rules: SiteRules = SiteRules()) { self.rules = rules }
+    package init(_ rules: SiteRules = SiteRules(from: .none)) { self.rules = rules }
 
     package func admit(_ head: borrowing RequestHead, isSecure: Bool) -> Admission {
         Admission(answer: rules.refusal(ofBrowser: head, isSecure: isSecure))

@@ -33,6 +33,9 @@ DIFFERENCES = {
     "watch from a negative revision": Expected(
         "refused since 3.5.17 or later; the reference takes it for a revision that may be compacted",
         None, (-1, True, True, "etcdserver: mvcc: required revision has been compacted")),
+    "the value of an unknown variable": Expected(
+        "it may be a password, so ours masks it", r'("environment-variable": "\w+=)[^"]+', r"\1xxxxx"),
+    "a web page that --cors does not list": Expected("the reference serves it, and leaves it to the browser to hide the answer", 200, 403),
     "status storageVersion": Expected(LEVEL, "", "3.6.0"),
     "status dbSizeQuota": Expected(LEVEL, 0, 2 * 1024**3),
     "status downgradeInfo": Expected(LEVEL, False, True),

@@ -29,7 +29,7 @@ FORMS = {
     "merge after the key": "name: early\n<<: {name: merged}",
     "folded": "name: one\ninitial-cluster: >\n  one=PEER\nadvertise-client-urls: >\n  CLIENT,\n  http://b.test:1",
     "repeated": "name: a\nname: b\nquota-backend-bytes: 70000000\nquota-backend-bytes:",
-    "repeated group": "name: a\nclient-transport-security: {cert-file: none, key-file: none}\nclient-transport-security: {auto-tls: off}",
+    "repeated group": "name: a\nclient-transport-security: {client-cert-file: none}\nclient-transport-security: {auto-tls: off}",
     "letter case": "Name: b\nNAME: c\nQuota-Backend-Bytes: 70000000\nSocket-Options: {Reuse-Port: on}",
     "null beside another letter case": "name:\nName: b",
     "closing dashes": "name: one\n---",
@@ -40,7 +40,7 @@ FORMS = {
         "auto-compaction-mode", "auto-compaction-retention", "initial-cluster-state", "advertise-client-urls", "listen-metrics-urls", "cors",
         "host-whitelist", "metrics", "proxy", "discovery", "discovery-fallback", "wal-dir", "log-level", "tls-min-version", "v2-deprecation")),
     "null": "name: ~\ninitial-cluster: default=PEER\nsnapshot-count: null\npre-vote:\npeer-transport-security:\nlog-outputs: [null]\ncipher-suites:",
-    "keys that etcd does not have": "name: a\nversion: 3\ndebug: 5\n1: 2\nlog-package-levels: {a: b}\ncert-file: none\nforeign: [{a: b}]",
+    "keys that etcd does not have": "name: a\nversion: 3\ndebug: 5\n1: 2\nlog-package-levels: {a: b}\nforeign: [{a: b}]",
     "zero years": "name: a\nself-signed-cert-validity: 0\npeer-transport-security: {auto-tls: true}",
     "the default cluster under another name": "name: one\ninitial-cluster: default=http://localhost:2380",
     "as k3s writes it": (

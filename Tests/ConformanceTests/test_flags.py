@@ -38,7 +38,7 @@ def name(flags):
     ["--backend-bbolt-freelist-type=array"], ["--vv"], ROTATION, [*ROTATION[:2], "new/folder/m.log"],
     [*ROTATION, '--log-rotation-config-json={"maxsize": 1}'],
     ["--experimental-enable-lease-checkpoint", "--experimental-enable-lease-checkpoint-persist"],
-    ["--auto-compaction-mode=revision", "--auto-compaction-retention=5m"], ["--cert-file=/none"], ["--cert-file=/none", "--key-file=/none"],
+    ["--auto-compaction-mode=revision", "--auto-compaction-retention=5m"],
     ["--peer-cert-allowed-cn=a", "--peer-cert-allowed-hostname=b"], ["--max-request-bytes=0"], ["--grpc-keepalive-min-time=-1s"], ["--metrics=all"],
     ["--auth-token="], ["--advertise-client-urls="], ["--max-request-bytes=2147483648"], ["--experimental-enable-v2v3=/v2"],
 ], ids=name)
@@ -61,7 +61,7 @@ def test_both_refuse(flags):
 
 
 @pytest.mark.parametrize("flags", [
-    ["--force-new-cluster"],
+    ["--force-new-cluster"], ["--cert-file=/none"], ["--cert-file=/none", "--key-file=/none"], ["--client-cert-auth"],
 ], ids=name)
 def test_ours_alone_refuses_what_cannot_be_meant(flags):
     """COMPATIBILITY.md lists them."""

@@ -12,7 +12,8 @@ extension EtcdConfiguration {
             guard let flag = protections(askedBy: setting, flags).first(where: { !$0.isGiven })?.flag else { continue }
             let reason: String =
                 switch setting.cause {
-                case .besideFile: "only the settings in --config-file apply. Add \(flag) to that file, or remove this setting"
+                case .besideFile:
+                    "only the settings in --config-file apply. Add the key \(FlagSet.key(of: flag)) to that file, or remove this setting"
                 case .unknown: "there is no such setting. Write \(Self.spelling(of: flag, flags)), or remove it"
                 case .overridden(let how): "\(how). Correct the file"
                 }
@@ -74,21 +75,26 @@ extension EtcdConfiguration {
     private func protections(askedBy setting: IgnoredSetting, _ flags: FlagSettings) -> [(flag: String, isGiven: Bool)] {
         let group: String = setting.name.lowercased().split(separator: ".").dropLast().joined()
         guard !group.hasPrefix("discovery") else { return [] }
-        let isFlag: Bool = EtcdFlags.set.definition(of: setting.name) != nil
-        func means(_ name: String) -> Bool { isFlag ? setting.name == name : setting.resembles(name) }
+        let key: String = String(setting.name.lowercased().split(separator: ".").last ?? "")
+        let isFlag: Bool = EtcdFlags.set.definition(of: key) != nil
+        func means(_ name: String) -> Bool { isFlag ? key == name : setting.resembles(name) }
         let isOfPeers: Bool = setting.name.lowercased().contains("peer")
         let (prefix, kind, security): (String, String, TransportSecurity) =
             isOfPeers ? ("peer-", "peer-", peerSecurity) : ("", "client-", clientSecurity)
         let hasTLS: Bool = security.identity != nil || security.isAutomatic
         let listeners: [TransportURL] = isOfPeers ? listenPeerURLs : listenClientURLs + listenClientHTTPURLs
         let isPath: Bool = setting.text.contains("/")
+        // Outside a group, `cacert` and the like are the settings of clients, such as Patroni.
+        let authorities: [String] =
+            ["", kind].flatMap { side in ["trusted-ca-file", "trusted-ca-cert-file", "trusted-ca", "ca-file"].map { side + $0 } }
+            + (group.isEmpty ? [] : ["ca", "ca-cert", "ca-cert-file"])
         // Each flag with its keys in a group, and the names that older releases have for it.
         let all: [(flag: String, names: [String], isGiven: Bool)] = [
             (
                 "\(prefix)client-cert-auth", ["client-cert-auth", "\(kind)cert-auth", "\(prefix)client-cert-authentication"],
                 isPath || security.requiresClientCertificate || security.authoritiesFile != nil
             ),
-            ("\(prefix)trusted-ca-file", ["trusted-ca-file", "ca-file", "\(prefix)ca-file", "\(prefix)trusted-ca"], security.authoritiesFile != nil),
+            ("\(prefix)trusted-ca-file", authorities, security.authoritiesFile != nil),
             ("\(prefix)cert-file", ["cert-file"], hasTLS), ("\(prefix)auto-tls", ["auto-tls"], hasTLS),
             ("\(kind)crl-file", ["crl-file"], security.revocationsFile != nil),
             ("\(kind)cert-allowed-cn", ["allowed-cn", "cert-allowed-cn", "\(kind)allowed-cn"], !security.allowedNames.isEmpty),
@@ -105,6 +111,6 @@ extension EtcdConfiguration {
 
     private static func spelling(of flag: String, _ flags: FlagSettings) -> String {
         guard let definition = EtcdFlags.set.definition(of: flag) else { return "the variable \(RootPassword.variable)" }
-        return flags.isFromFile ? "\(flag) at the top level of the configuration file" : definition.environmentName(prefix: "ETCD")
+        return flags.isFromFile ? "the key \(FlagSet.key(of: flag))" : definition.environmentName(prefix: "ETCD")
     }
 }

@@ -1,3 +1,4 @@
+import EtcdPlatform
 import CommandLine
 import EtcdBase
 

@@ -54,6 +54,12 @@ def assert_writes(host):
     until(lambda: put(host, "127.0.0.1:2179") == "OK\n", lambda: host.log("a")[-3000:])
 
 
+def peers_secured(host, *hosts):
+    """The flags for members whose clients use no TLS."""
+    flags = secured(host, *hosts).flags
+    return flags[flags.index("--peer-cert-file"):]
+
+
 def secured(host, *hosts):
     authority = Authority(host.directory)
     return Security(authority, authority.issue("member", hosts=hosts))
@@ -139,7 +145,7 @@ def test_members_meet_although_every_lookup_takes_longer_than_a_connection_may(h
     server = NameServer(host, "127.0.0.3", RECORDS | {"1.0.0.127.in-addr.arpa": ["a.etcd.test"]})
     host.resolv_conf.write_text(TWO_SERVERS)
     host.hosts.write_text("")
-    found(host, "https", *secured(host, "*.etcd.test").flags)
+    found(host, "https", *peers_secured(host, "*.etcd.test"))
     assert_writes(host)
     assert ("1.0.0.127.in-addr.arpa", PTR, "udp") in server.questions
 
@@ -190,7 +196,7 @@ def test_a_port_of_all_ipv4_addresses_leaves_room_for_a_listed_ipv6_address(host
 
 
 def test_ipv4_clients_of_a_wildcard_are_logged_and_checked_as_ipv4(host):
-    found(host, "https", *secured(host, "127.0.0.1").flags, names=("127.0.0.1", "127.0.0.1"))
+    found(host, "https", *peers_secured(host, "127.0.0.1"), names=("127.0.0.1", "127.0.0.1"))
     assert_writes(host)
     client = host.connect("127.0.0.1", 2180)
     client.sendall(b"GET / HTTP/1.0\r\n\r\n")
@@ -205,7 +211,7 @@ def test_wildcards_work_where_ipv6_is_switched_off(host):
 
 def test_members_meet_at_addresses_with_a_zone(host):
     assert host.run("ip", "address", "add", "fe80::1/64", "dev", "lo", "nodad").returncode == 0
-    found(host, "https", *secured(host, "fe80::1").flags, names=("[fe80::1%25lo]", "[fe80::1%25lo]"))
+    found(host, "https", *peers_secured(host, "fe80::1"), names=("[fe80::1%25lo]", "[fe80::1%25lo]"))
     assert_writes(host)
 
 
@@ -243,7 +249,7 @@ def test_a_proxy_that_refuses_is_named_without_the_password(host):
 @pytest.mark.parametrize("scheme", ["http", "https"])
 def test_members_reach_each_other_through_the_proxy_of_their_scheme(host, scheme):
     proxy = web_proxy(host, "user:secret")
-    flags = secured(host, "a.etcd.test", "b.etcd.test", "127.0.0.1").flags if scheme == "https" else []
+    flags = peers_secured(host, "a.etcd.test", "b.etcd.test", "127.0.0.1") if scheme == "https" else []
     found(host, scheme, *flags, variables={f"{scheme.upper()}_PROXY": "http://user:secret@127.0.0.1:3128"})
     assert_writes(host)
     wanted = "CONNECT b.etcd.test:2280" if scheme == "https" else "GET http://b.etcd.test:2280/raft/stream/"

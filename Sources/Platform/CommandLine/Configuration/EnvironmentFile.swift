@@ -8,7 +8,7 @@ struct EnvironmentFile {
     /// The file and line of each variable whose value ends in what a shell takes for a comment.
     private(set) var commentPlaces: [String: String] = [:]
     private(set) var warnings: [String] = []
-    /// Lines that look like settings in another syntax, such as `NAME: value` or `--flag`, and variables in lower case.
+    /// Lines that look like settings in another syntax, such as `NAME: value` or `--flag`, and variables that are not the program's.
     private(set) var otherLines: [(name: String, text: String, place: String)] = []
 
     private let path: String
@@ -39,7 +39,7 @@ struct EnvironmentFile {
             return
         }
         let read = readValue(isURLList: name.hasSuffix("_URLS") || name == "ETCD_INITIAL_CLUSTER")
-        if name.contains("-") || name.hasPrefix("etcd_") { otherLines.append((name, String(decoding: read.bytes, as: UTF8.self), place)) }
+        if !name.hasPrefix("ETCD_") { noteOther(name, String(decoding: read.bytes, as: UTF8.self), place) }
         guard name.first?.isNumber == false, name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_") }) else {
             return warnings.append("\(place) is ignored: a name consists of letters, digits and underscores")
         }
@@ -49,6 +49,15 @@ struct EnvironmentFile {
         if let doubt = read.doubt, read.isUnclosed || name.hasPrefix("ETCD_") { warnings.append("\(place): \(name): \(doubt)") }
         variables[name] = value
         commentPlaces[name] = read.hasComment ? place : nil
+    }
+
+    /// The value may hold settings too, as in `DAEMON_ARGS="--flag"` or `Environment=ETCD_NAME=value`.
+    private mutating func noteOther(_ name: String, _ value: String, _ place: String) {
+        otherLines.append((name, value, place))
+        for word in value.split(whereSeparator: \.isWhitespace) where word.hasPrefix("--") || word.hasPrefix("ETCD_") {
+            let parts: [Substring] = word.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
+            otherLines.append((String(parts[0]), String(parts.dropFirst().first ?? "true"), place))
+        }
     }
 
     // MARK: Values

@@ -149,6 +149,9 @@ extension FlagSet {
         UsageError("\(path), line \(line): \(key): \(expected)")
     }
 
+    /// The key under which etcd reads the flag, with its group.
+    package static func key(of flag: String) -> String { fileKeys.first { $0.value == flag }?.key ?? flag }
+
     private static let flagsWithoutKey = ["version", "config-file"]
 
     /// Keys with further keys below them (flags-etcd.tsv, "yaml_key").

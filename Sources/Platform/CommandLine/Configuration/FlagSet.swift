@@ -124,8 +124,7 @@ package struct FlagSet: Sendable {
         let file = try EnvironmentFile(path: path)
         for warning in file.warnings { settings.warn(warning) }
         for (name, text, place) in file.otherLines {
-            let bare: Substring = name.uppercased().hasPrefix(prefix + "_") ? name.dropFirst(prefix.count + 1) : name[...]
-            settings.ignore(String(bare), text, label: place, .overridden("expected \(prefix)_NAME=value"))
+            settings.ignore(name, text, label: "\(name.prefix(100)) in \(place)", .overridden("the file takes only \(prefix)_NAME=value"))
         }
         for name in file.variables.keys { settings.commentPlaces[name] = file.commentPlaces[name] }
         settings.isFileEmpty = !file.variables.contains { $0.key.hasPrefix(prefix + "_") && !$0.value.isEmpty }

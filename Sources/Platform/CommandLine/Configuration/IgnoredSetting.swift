@@ -25,11 +25,14 @@ package struct IgnoredSetting: Sendable {
         (self.name, self.text, self.label, self.cause) = (String(name.prefix(100)), text, label, cause)
     }
 
-    /// Whether the name's last part is `flag`, apart from letter case, separators and a typing error.
+    /// Whether the name's last part is `flag`, apart from letter case, separators, a variable's prefix and a typing error.
     package func resembles(_ flag: String) -> Bool {
-        func letters(_ word: Substring) -> String { word.lowercased().filter(\.isLetter).replacing("certificate", with: "cert") }
+        func letters(_ word: Substring) -> String {
+            let plain: String = word.lowercased().filter(\.isLetter).replacing("certificate", with: "cert").replacing("crt", with: "cert")
+            return String(plain.dropFirst(["etcd", "ectd"].contains(plain.prefix(4)) ? 4 : 0))
+        }
         let (written, meant): (String, String) = (letters(name.split(separator: ".").last ?? ""), letters(flag[...]))
-        let errorsMax: Int = meant.count < 7 ? 0 : meant.count < 12 ? 1 : 2
+        let errorsMax: Int = meant.count < 7 ? 0 : meant.count < 14 ? 1 : 2
         return abs(written.count - meant.count) <= errorsMax && EditDistance.between(written, meant) <= errorsMax
     }
 }

@@ -116,7 +116,7 @@ package enum ProxyFlags {
             guard let value = environment.first(where: { $0.name == variable })?.value, !value.isEmpty else { continue }
             if let fault = flags.supply(flag.name, value) { throw UsageError("\(variable) is \"\(value)\": \(fault)") }
         }
-        for (variable, value) in environment where variable.hasPrefix("ETCD_PROXY_") {
+        for (variable, value) in environment where variable.hasPrefix("ETCD_PROXY_") && variable != "ETCD_PROXY_UI_READ_ONLY" {
             guard let setting = IgnoredSetting(String(variable.dropFirst("ETCD_PROXY_".count)), value, label: variable, .unknown),
                 let flag = protections.first(where: setting.resembles), !flags.isSet(flag)
             else { continue }
@@ -125,7 +125,9 @@ package enum ProxyFlags {
         return flags
     }
 
-    private static let protections: [String] = ["trusted-ca-file", "cert-file", "client-crl-file", "auto-tls", "readonly"]
+    private static let protections: [String] = [
+        "trusted-ca-file", "cert-file", "client-crl-file", "auto-tls", "readonly", "namespace", "ui-read-only",
+    ]
 
     private static let logging = [
         CommandFlag("debug", nil, .bool, "false", "log more"),

@@ -100,7 +100,7 @@ package struct ProxySettings: Sendable {
         let advertisedHost = (try? TransportURL(advertised))?.host ?? HostAndPort(advertised[...])?.host ?? url.host
         gateway.sites = SiteRules(
             cors: flags.list("cors").map(\.withoutOuterWhitespace), hostWhitelist: flags.list("host-whitelist").map(\.withoutOuterWhitespace),
-            ownNames: [url.host, advertisedHost])
+            ownNames: [url.host, advertisedHost], from: .ofProxy)
         if mode == .grpc, !isUpstreamCommand, !flags.isSet("advertise-client-url") { relay.advertise(listener: url) }
         if flags.bool("enable-ui") { enableConsole(isReadOnly: flags.bool("ui-read-only")) }
     }

@@ -32,7 +32,7 @@ def test_the_name_in_a_certificate_of_etcd_as_a_proxy_is_no_login_of_its_clients
         for server in both:
             proxy = Proxy("http", [])
             flags = ["--name", "p", "--data-dir", str(proxy.data), "--proxy", "on", "--listen-client-urls", proxy.endpoint,
-                     "--initial-cluster", f"{server.name}={server.peer_url}", *Security(authority, root, client=root).flags]
+                     "--initial-cluster", f"{server.name}={server.peer_url}", *Security(authority, root, client=root).flags, "--client-cert-auth=false"]
             proxy.arguments = lambda: [str(paths.OURS), *flags]
             with proxy.start(), contextlib.closing(Connection(proxy.address)) as connection:
                 until(lambda: json.loads(proxy.get("/v2/config/local/proxy")[2])["endpoints"], proxy.log_tail)

@@ -3,6 +3,7 @@
 
 import { toBase64, toBytes } from "../../lib/bytes.js";
 import { authStatus, ownRoles } from "../../lib/rights.js";
+import { session } from "../../lib/session.js";
 
 export class Rights {
   /** Null while it is not known. @type {boolean | null} */
@@ -31,6 +32,8 @@ export class Rights {
       const { isAdmin } = await authStatus({ signal: this.#signal });
       const roles = isAdmin ? [] : await ownRoles(this.#signal);
       [this.isRoot, this.#permissions] = [isAdmin, roles?.flatMap((role) => role.permissions) ?? null];
+      // A proxy with a namespace refuses what concerns the whole cluster.
+      if (session.about.has_namespace) [this.isRoot, this.#permissions] = [false, []];
     } catch (error) {
       if (error.needsLogin) return true;
       // A learner does not answer these calls. The server still refuses what the user may not do.

@@ -103,9 +103,9 @@ struct BackupSettings: Sendable {
         guard !recipients.isEmpty || !given.isSet("encrypt-to") && flags.text("encrypt-to").isEmpty else {
             throw UsageError("--encrypt-to names no key, so backups would not be encrypted; give a public key (age1...), or leave it out", status: 2)
         }
-        for (name, value) in environment where recipients.isEmpty && name.hasPrefix("ETCD_BACKUP_") {
-            guard let setting = IgnoredSetting(String(name.dropFirst("ETCD_BACKUP_".count)), value, label: name, .unknown),
-                setting.resembles("encrypt-to") || setting.name.hasPrefix("ENCRYPT")
+        for (name, value) in environment where recipients.isEmpty && name.hasPrefix("ETCD_") {
+            guard let setting = IgnoredSetting(name, value, label: name, .unknown),
+                setting.resembles("etcd-backup-encrypt-to") || name.hasPrefix("ETCD_BACKUP_ENCRYPT") || name == "ETCD_ENCRYPT_TO"
             else { continue }
             throw UsageError("\(name) is no setting, so backups would not be encrypted; write ETCD_BACKUP_ENCRYPT_TO, or remove it", status: 2)
         }

@@ -33,7 +33,10 @@ struct WorkDirectory: ~Copyable {
     deinit { Self.isOwned.store(false, ordering: .relaxed) }
 
     private static func locked(_ path: String) throws(BackupFailure) -> FileDescriptor {
-        do throws(FileError) { try Files.makeDirectories(path) } catch { throw BackupFailure(error) }
+        do throws(FileError) { try Files.makeDirectories(path) } catch {
+            let failure: BackupFailure = BackupFailure(error)
+            throw BackupFailure(failure.reason, "\(failure.description); --work-dir names another place for trial restores")
+        }
         // Where everybody may make files, as in /tmp, somebody else may have made it. Volumes have permissions of their own.
         guard !Files.isSticky(Files.directory(of: path)) || Files.isPrivate(path) else {
             throw BackupFailure(.storage, "other users can write to \(path); remove it, or choose another --work-dir")

@@ -153,8 +153,6 @@ def test_the_member_that_is_left_makes_a_new_cluster_which_the_others_join(node)
 def test_members_join_and_are_saved_with_tls(node, settings):
     demands = settings.get("auth.client.enableAuthentication")
     node.secrets |= {name: certificates(Authority(node.directory, name)) for name in ("clients", "peers")}
-    if not demands:
-        node.secrets["peers"]["ca.crt"] += node.secrets["clients"]["ca.crt"]
     pods = install(node, settings, {"replicaCount": 2, "backup.enabled": True})
     ctl(pods[1], "put", "key", "value")
     listed = ctl(pods[0], "member", "list")

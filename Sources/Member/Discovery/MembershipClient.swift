@@ -40,11 +40,20 @@ package struct MembershipClient: MembershipCalls {
         security.authoritiesFile = security.authoritiesFile ?? flags.peerSecurity.authoritiesFile
         // Each attempt loads the files again, and its error names what is wrong with them.
         let quiet = Logger(level: .error)
-        let credentials = TLSCredentials(.client, security.connecting(as: security.identity), purpose: "the members to join", logger: quiet)
+        var connecting: TLSSettings = security.connecting(as: security.identity)
+        if flags.clientSecurity.authoritiesFile == nil { Self.addAuthoritiesOfEnvironment(to: &connecting) }
+        let credentials = TLSCredentials(.client, connecting, purpose: "the members to join", logger: quiet)
         // With a certificate, calls would run as its user unless the client signs in first.
         configuration.security.certificateFile = security.identity?.certificateFile
         configuration.dialer = .secure(credentials, application: "h2")
         do throws(ClientError) { client = try BlockingClient(configuration) } catch { throw DiscoveryError("\(error)") }
+    }
+
+    /// `SSL_CERT_FILE` can name the CA of the client ports. In `--peer-trusted-ca-file`, that CA would admit its certificates as members.
+    private static func addAuthoritiesOfEnvironment(to settings: inout TLSSettings) {
+        guard let file = settings.authoritiesFile, let named = ProcessEnvironment.all.first(where: { $0.name == "SSL_CERT_FILE" }) else { return }
+        guard let own = try? Files.read(file), let others = try? Files.read(named.value) else { return }
+        settings.texts[file] = own.string + "\n" + others.string
     }
 
     package func list() throws(DiscoveryError) -> MemberListing {

@@ -1,4 +1,5 @@
 import Cluster
+import CommandLine
 import DataFiles
 import Discovery
 import EtcdBase
@@ -21,6 +22,9 @@ package final class PodLink: Sendable {
         var objection: String? = "the member starts"
         var isAgentRunning: Bool = true
         var revision: Int64 = 0
+        var storedTLS: PeerTLS?
+        /// The pod's settings with the scheme that the member was started with.
+        var started: PodSettings?
     }
 
     private let flags: EtcdConfiguration
@@ -36,6 +40,7 @@ package final class PodLink: Sendable {
         var settings = try PodSettings(statefulSet: name, name: flags.name, peerURLs: flags.advertisePeerURLs, dataDirectory: flags.dataDirectory)
         settings.hasForceFlag = flags.forceNewCluster
         settings.rootPassword = flags.rootPassword.map { String(decoding: $0.bytes, as: UTF8.self) }
+        if flags.peerSecurity.identity == nil { settings.allowGeneratedCertificates() }
         if let obstacle = flags.walDirectory == nil ? settings.obstacle : "--wal-dir is set" {
             logger.warn("--join-stateful-set has no effect", ["reason": .string(obstacle)])
             return nil
@@ -80,10 +85,12 @@ package final class PodLink: Sendable {
 
     package func publish(_ replica: ReplicaStatus, revision: Int64, cluster: ClusterID, id: MemberID, isLinked: (MemberID) -> Bool) {
         state.withLock { $0.revision = revision }
+        let settings: PodSettings = state.withLock { $0.started } ?? settings
         var status = PodMemberStatus(cluster: cluster, id: id)
         status.role = Self.role(replica)
         status.removed = Set(replica.removedMembers)
         status.peerURLChange = settings.change(from: replica.members.first { $0.id == id }?.peerURLs ?? [])
+        status.peerTLS = settings.peerTLS(of: replica.members.map(\.peerURLs))
         status.members = replica.members.map { member in
             let pod: Int? = settings.pod(at: member.peerURLs)
             return .init(id: member.id, pod: pod, isLearner: member.isLearner, isLinked: member.id == id || isLinked(member.id))
@@ -119,7 +126,10 @@ extension PodLink: PodMember {
     package var progress: PodMemberProgress { state.withLock { $0.progress } }
     package var foundingText: String { cluster.foundingText }
 
+    package var storedTLS: PeerTLS? { state.withLock { $0.storedTLS } }
+
     package func inspectData() -> VolumeData? {
+        state.withLock { $0.storedTLS = nil }
         let snap: String = flags.dataDirectory + "/member/snap"
         let log: String = flags.dataDirectory + "/member/wal"
         do {
@@ -134,19 +144,24 @@ extension PodLink: PodMember {
             data.commit = found.state.commit.rawValue
             let ownURLs: [String] = members.first { $0.id == found.memberID }?.peerURLs ?? []
             data.isCopy = settings.isCopy(ownURLs: ownURLs, all: members.flatMap(\.peerURLs))
+            if !ownURLs.isEmpty { state.withLock { $0.storedTLS = settings.peerTLS(of: members.map(\.peerURLs)) } }
             return data
         } catch { return .unreadable }
     }
 
-    package func clusterID(token: String) -> ClusterID {
-        Identity.cluster(founders: [Identity.member(peerURLs: flags.advertisePeerURLs.map(\.text), token: token)])
+    package func clusterID(token: String, peerURL: TransportURL) -> ClusterID {
+        Identity.cluster(founders: [Identity.member(peerURLs: [peerURL.text], token: token)])
     }
 
-    package func start(_ start: PodStart, peers: [TransportURL]) {
-        var admitted: EtcdConfiguration = flags
-        admitted.forceNewCluster = start == .forced
+    package func start(_ start: PodStart, peers: [TransportURL], tls: PeerTLS) {
+        let started: PodSettings = settings.using(tls)
+        var admitted: EtcdConfiguration = flags.withGeneratedCertificates(started)
+        if start != .asConfigured { admitted.forceNewCluster = start == .forced }
         switch start {
-        case .asConfigured: admitted = flags
+        case .asConfigured:
+            var running: EtcdConfiguration.RunningCluster = cluster
+            running.peerURLs = cluster.peerURLs.map { settings.url($0, usingTLS: started.peerURL.isTLS) }
+            admitted.discovery = .cluster(running)
         case .founding(let token): admitted = admitted.foundingAlone(token: token)
         case .withData, .forced, .joining:
             var running: EtcdConfiguration.RunningCluster = cluster
@@ -154,7 +169,10 @@ extension PodLink: PodMember {
             running.foundingFile = nil
             admitted.discovery = .cluster(running)
         }
-        state.withLock { $0.admitted = admitted }
+        state.withLock { state in
+            state.started = started
+            state.admitted = admitted
+        }
     }
 
     package func restart() {

@@ -4,7 +4,7 @@
 #   kubectl scale statefulset etcd --replicas=3
 #
 # The pods bootstrap the cluster, follow the scale, update in turn and replace a member whose volume is lost. One that waits says why in
-# `kubectl describe pod`. docs/guide/kubernetes.md has the rest, and the Helm chart with values for TLS, a root password and backups.
+# `kubectl describe pod`. docs/guide/kubernetes.md has the rest, and the Helm chart with values for client TLS, a root password and backups.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: etcd, labels: {app: etcd}}
@@ -24,6 +24,7 @@ rules:
     resourceNames: [data-etcd-0, data-etcd-1, data-etcd-2, data-etcd-3, data-etcd-4, data-etcd-5, data-etcd-6, data-etcd-7, data-etcd-8]
     verbs: [get, patch]
   - {apiGroups: [""], resources: [events], verbs: [create]}
+  - {apiGroups: [""], resources: [secrets], resourceNames: [etcd-peer-identity], verbs: [get, create, patch]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -118,6 +119,8 @@ spec:
             - {name: ETCD_INITIAL_ADVERTISE_PEER_URLS, value: "http://$(POD_NAME).$(DOMAIN):2380"}
             - {name: POD_UID, valueFrom: {fieldRef: {fieldPath: metadata.uid}}}
             - {name: ETCD_JOIN_STATEFUL_SET, value: etcd}
+            # The pods generate certificates, and share their CA in this Secret. A new cluster then uses https in place of http on port 2380.
+            - {name: POD_PEER_SECRET, value: etcd-peer-identity}
             # These two count where the API server cannot be asked.
             - name: ETCD_JOIN
               value: "http://etcd-0.$(DOMAIN):2380,http://etcd-1.$(DOMAIN):2380,http://etcd-2.$(DOMAIN):2380,http://etcd-3.$(DOMAIN):2380,http://etcd-4.$(DOMAIN):2380"
@@ -129,7 +132,7 @@ spec:
             # The database's size at which writes are refused. The volume has to hold it three times, and the log beside it: a member that needs
             # the leader's database keeps its own until it has imported that one.
             - {name: ETCD_QUOTA_BACKEND_BYTES, value: "2147483648"}
-            # TLS: mount a secret with the certificates, write https in the addresses above (not in that for metrics), and name the files in
+            # Your own certificates: mount a Secret, write https in the addresses above (not in that for metrics), and name the files in
             # ETCD_CERT_FILE, ETCD_KEY_FILE, ETCD_TRUSTED_CA_FILE and the same with ETCD_PEER_. Changed files are read again.
           ports:
             - {name: client, containerPort: 2379}
@@ -153,7 +156,9 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /etcd-data}
             - {name: pod, mountPath: /etc/pod}
+            - {name: generated, mountPath: /etc/etcd/peer}
       volumes:
+        - {name: generated, emptyDir: {}}
         - name: pod
           downwardAPI:
             items: [{path: initial-cluster-state, fieldRef: {fieldPath: "metadata.annotations['initial-cluster-state']"}}]

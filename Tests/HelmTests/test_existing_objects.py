@@ -85,6 +85,17 @@ def test_the_members_addresses_cannot_change(settings):
         over(render(), settings)
 
 
+def test_members_with_generated_certificates_keep_the_role_or_are_installed_with_other_certificates():
+    record = RECORD | {"data": RECORD["data"] | {"peer-tls": "all"}}
+    settings = NO_ROLE | {"auth.rbac.rootPassword": "x"}
+    own = {"auth.peer.secureTransport": True, "auth.peer.existingSecret": "peers"}
+    with pytest.raises(Refused, match="without the Role they cannot generate certificates"):
+        over([record], settings)
+    with pytest.raises(Refused, match="addresses such as https://etcd-0"):
+        over([record, *render()], own)
+    assert over([record], settings, own).one("StatefulSet") and over([RECORD], settings).one("StatefulSet")
+
+
 def test_the_statefulset_of_another_chart_is_left_alone():
     other = render().one("StatefulSet")
     del other["metadata"]["annotations"]

@@ -128,6 +128,20 @@ def test_two_renderings_are_the_same():
     assert render(MONITORED) == render(MONITORED)
 
 
+def test_only_the_members_role_gives_access_to_their_ca():
+    manifests = render(MONITORED)
+    roles = [one["metadata"]["name"] for one in manifests.all("Role") if "etcd-peer-identity" in str(one)]
+    assert roles == ["etcd"] and manifests.variables()["POD_PEER_SECRET"] == "etcd-peer-identity"
+    assert str(manifests).count("etcd-peer-identity") == 2
+    for settings in ({"rbac.create": False}, {"auth.peer": {"secureTransport": True, "existingSecret": "peers"}}):
+        assert "peer-identity" not in str(render(settings))
+
+
+def test_a_restore_into_a_new_release_stores_an_address_with_tls():
+    arguments = render(RESTORE, {"backup.enabled": True}).pod("Job")["containers"][0]["args"]
+    assert "--initial-advertise-peer-urls=https://etcd-0.etcd-headless.default.svc.cluster.local:2380" in arguments
+
+
 def test_what_the_data_needs_outlasts_the_release():
     manifests = render(RESTORE, {"backup.enabled": True})
     kept = manifests.all("Secret") + manifests.all("PersistentVolumeClaim")

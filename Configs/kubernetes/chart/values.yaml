@@ -89,7 +89,8 @@ auth:
     caFilename: ca.crt
     # Requires client certificates.
     enableAuthentication: false
-  # TLS between members. Both sides always present a certificate.
+  # Your own certificates for TLS between members. By default, the pods of a new cluster generate certificates, which needs the Role.
+  # See docs/reference/kubernetes-details.md#tls-between-members.
   peer:
     secureTransport: false
     existingSecret: ""

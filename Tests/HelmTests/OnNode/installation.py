@@ -147,6 +147,12 @@ class Installation:
     def member_ids(self) -> set[str]:
         return {member["ID"] for member in self.ask(0, "cluster/member/list", {"linearizable": True})["members"]}
 
+    def peer_schemes(self) -> list[str]:
+        """In the order of the pods."""
+        members = self.ask(0, "cluster/member/list", {"linearizable": True})["members"]
+        urls = [url.split("://") for member in members for url in member["peerURLs"]]
+        return [scheme for scheme, _ in sorted(urls, key=lambda url: url[1])]
+
     def leader(self) -> int:
         def is_leader(number: int) -> bool:
             status = self.ask(number, "maintenance/status", {})

@@ -40,6 +40,7 @@ def test_copied_volumes_become_an_independent_cluster(etcd, copy, copied):
         copy.connect()
         copy.check()
     copy.settle()
+    assert copy.peer_schemes() == ["https"] * 3
     assert copy.name.split("-")[0] != etcd.name.split("-")[0]
     assert etcd.namespace not in json.dumps(copy.client.call("cluster/member/list", {}))
     for number in range(3):

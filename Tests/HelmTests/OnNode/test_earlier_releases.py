@@ -34,7 +34,7 @@ def test_a_release_of_the_last_chart_is_upgraded_in_place(etcd, each_helm, tmp_p
     etcd.connect()
     etcd.settle()
     assert {pod["spec"]["containers"][0]["image"] for pod in etcd.pods().values()} == {"etcd-swift:latest"}
-    assert identity() == earlier
+    assert identity() == earlier and etcd.peer_schemes() == ["http"] * 3
     with etcd.client.paused():
         etcd.await_backup(etcd.client.revision)
 
@@ -104,4 +104,5 @@ def test_the_chart_takes_the_place_of_bitnamis_with_a_parents_values_on_the_old_
         etcd.helm("install", "etcd", tmp_path, *WAIT, values={f"etcd.{name}": value for name, value in (values | SMALL).items()})
         etcd.connect()
         etcd.settle()
+        assert etcd.peer_schemes() == ["http"] * 3
         etcd.uninstall()

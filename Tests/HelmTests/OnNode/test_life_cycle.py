@@ -63,6 +63,7 @@ def test_the_plain_file_needs_no_other_step(etcd):
     for count in (1, 3, 0, 1):
         etcd.scale(count)
         etcd.settle()
+    assert etcd.peer_schemes() == ["https"]
 
 
 def test_an_upgrade_turns_logins_on(etcd, each_helm):

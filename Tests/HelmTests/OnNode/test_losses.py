@@ -112,6 +112,7 @@ def test_the_job_restores_into_a_new_install(etcd):
     etcd.upgrade({"startFromSnapshot.enabled": False})
     etcd.connect()
     etcd.settle()
+    assert etcd.peer_schemes() == ["https"] * 2
 
 
 def test_a_survivor_is_forced_by_the_variable(etcd):

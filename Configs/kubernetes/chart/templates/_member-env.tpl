@@ -63,6 +63,9 @@
 - {name: ETCD_PEER_TRUSTED_CA_FILE, value: /etc/etcd/peer/ca.crt}
 - {name: ETCD_PEER_CLIENT_CERT_AUTH, value: "true"}
 {{- end }}
+{{- with include "etcd-swift.peerSecret" . }}
+- {name: POD_PEER_SECRET, value: {{ quote . }}}
+{{- end }}
 {{- /* Helm reads a number as a float, and would print a million as 1e+06. */}}
 {{- $retention := .Values.autoCompactionRetention | default "" }}
 {{- $defaults := dict

@@ -11,6 +11,14 @@
 {{- if and (include "etcd-swift.hasRole" .) $rbac.create (not $rbac.rootPassword) (not $rbac.existingSecret) }}true{{ end }}
 {{- end }}
 
+{{/*
+The Secret in which the pods share a CA that they generate. Empty if they generate none. The chart then writes peer URLs with http, and each pod
+chooses the scheme: `helm template` cannot tell a new cluster from one that has to keep its addresses.
+*/}}
+{{- define "etcd-swift.peerSecret" -}}
+{{- if and (include "etcd-swift.hasRole" .) (not .Values.auth.peer.secureTransport) }}{{ include "etcd-swift.fullname" . }}-peer-identity{{ end }}
+{{- end }}
+
 {{- define "etcd-swift.serviceAccount" -}}
 {{ (.Values.serviceAccount).name | default (include "etcd-swift.fullname" .) }}
 {{- end }}

@@ -1,6 +1,7 @@
 {{- /* Refuses changes that would harm what is in the namespace already. `helm template` cannot see that, and finds nothing here. */}}
 {{- $name := include "etcd-swift.fullname" . }}
 {{- $wanted := int .Values.replicaCount }}
+{{- $peerTLS := lookup "v1" "ConfigMap" .Release.Namespace (print $name "-cluster") | dig "data" "peer-tls" "" }}
 
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
 {{- $url := dig "metadata" "annotations" "etcd-swift/first-peer-url" "" . }}
@@ -21,11 +22,18 @@
 {{- if not $url }}
 {{- fail (printf "the StatefulSet %s is not of this chart, and cannot be upgraded in place: see docs/reference/bitnami-chart.md" $name) }}
 {{- else if ne $url (include "etcd-swift.firstPeerURL" $) }}
-{{- fail (printf "the members know each other by addresses such as %s: to change auth.peer.secureTransport or clusterDomain, restore a backup" $url) }}
+{{- $stored := eq $peerTLS "all" | ternary (replace "http://" "https://" $url) $url }}
+{{- $advice := "an upgrade cannot change auth.peer.secureTransport or clusterDomain. See docs/reference/kubernetes-details.md" }}
+{{- fail (printf "the members know each other by addresses such as %s: %s" $stored $advice) }}
 {{- else if and (not $shrinksByItself) (lt 0 $wanted) (lt $wanted $running) (ne (int $.Values.scaleDownFrom) $running) }}
 {{- $advice := printf "remove the members from %s-%d on with etcdctl member remove, then add --set scaleDownFrom=%d" $name $wanted $running }}
 {{- fail (printf "replicaCount would fall from %d to %d, and stopped members still count towards the majority: %s" $running $wanted $advice) }}
 {{- end }}
+{{- end }}
+
+{{- if and $peerTLS (not (include "etcd-swift.hasRole" .)) (not .Values.auth.peer.secureTransport) }}
+{{- $advice := "keep the Role, or install the release again with your own certificates in auth.peer" }}
+{{- fail (printf "the ConfigMap %s-cluster says that the members use TLS, and without the Role they cannot generate certificates: %s" $name $advice) }}
 {{- end }}
 
 {{- if .Values.startFromSnapshot.enabled }}

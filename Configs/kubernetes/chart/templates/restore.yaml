@@ -5,6 +5,8 @@ A Job restores, not an init container of the members: that one would also run in
 {{- if $source.enabled }}
 {{- $first := print (include "etcd-swift.fullname" .) "-0" }}
 {{- $url := include "etcd-swift.firstPeerURL" . }}
+{{- /* The Job creates a new cluster, and the pods keep the scheme that it stores. */}}
+{{- if include "etcd-swift.peerSecret" . }}{{ $url = replace "http://" "https://" $url }}{{ end }}
 {{- $claim := $source.existingClaim | default (empty .Values.backup.s3.url | ternary (include "etcd-swift.backupClaimName" .) "") }}
 apiVersion: v1
 kind: PersistentVolumeClaim

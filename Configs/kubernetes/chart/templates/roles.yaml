@@ -28,6 +28,9 @@ subjects: [{kind: ServiceAccount, name: {{ quote .account }}, namespace: {{ quot
 - {apiGroups: [""], resources: [pods], resourceNames: [{{ join ", " $pods }}], verbs: [get]}
 - {apiGroups: [""], resources: [persistentvolumeclaims], resourceNames: [data-{{ join ", data-" $pods }}], verbs: [get, patch]}
 - {apiGroups: [""], resources: [events], verbs: [create]}
+{{- with include "etcd-swift.peerSecret" . }}
+- {apiGroups: [""], resources: [secrets], resourceNames: [{{ quote . }}], verbs: [get, create, patch]}
+{{- end }}
 {{- if include "etcd-swift.drawsPassword" . }}
 - {apiGroups: [""], resources: [secrets], resourceNames: [{{ quote $name }}], verbs: [create, patch]}
 {{- else if .Values.auth.rbac.rootPassword }}

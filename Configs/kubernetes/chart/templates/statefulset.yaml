@@ -85,6 +85,9 @@ spec:
             - {name: {{ $side }}, mountPath: /etc/etcd/{{ $side }}, readOnly: true}
             {{- end }}
             {{- end }}
+            {{- if include "etcd-swift.peerSecret" . }}
+            - {name: generated, mountPath: /etc/etcd/peer}
+            {{- end }}
             {{- if eq $auth.token.type "jwt" }}
             - {name: token, mountPath: /etc/etcd/token, readOnly: true}
             {{- end }}
@@ -98,6 +101,9 @@ spec:
         - name: {{ $side }}
           {{- include "etcd-swift.certificates" (dict "tls" (get $auth $side) "hasKey" true) | nindent 10 }}
         {{- end }}
+        {{- end }}
+        {{- if include "etcd-swift.peerSecret" . }}
+        - {name: generated, emptyDir: {}}
         {{- end }}
         {{- if eq $auth.token.type "jwt" }}
         - name: token

@@ -7,6 +7,7 @@ import re
 import ssl
 import subprocess
 import textwrap
+import time
 import urllib.request
 
 import pytest
@@ -95,6 +96,14 @@ def test_a_rendered_cluster_admits_only_members_also_after_a_reinstall_without_i
     apply(etcd, etcd.rendered())
     check_closed(etcd, tmp_path)
     assert shared_authority(etcd) == authority and len(members & etcd.member_ids()) == 2
+
+
+def test_a_node_whose_clock_is_behind_accepts_new_certificates(etcd, tmp_path):
+    etcd.install({"replicaCount": 1})
+    (tmp_path / "ca.crt").write_bytes(shared_authority(etcd)["ca.crt"])
+    served = ssl.get_server_certificate((etcd.address(0), 2380))
+    verify = ["openssl", "verify", "-attime", str(int(time.time()) - 12 * 3600), "-CAfile", tmp_path / "ca.crt"]
+    subprocess.run(verify, input=served, text=True, check=True)
 
 
 def test_the_members_agree_again_after_their_secret_is_deleted_or_changed(etcd, tmp_path):

@@ -26,7 +26,7 @@ package struct CertificateAuthority {
     }
 
     /// The authority in these files, or a new one if there are none.
-    package static func use(_ identity: TLSSettings.Identity) throws(TLSError) -> (CertificateAuthority, isNew: Bool) {
+    package static func use(_ identity: TLSSettings.Identity, backdatedSeconds: Int = 0) throws(TLSError) -> (CertificateAuthority, isNew: Bool) {
         let isNew = try !identity.exists()
         if isNew {
             // Certificates of an authority whose key is lost are still in use, perhaps.
@@ -42,7 +42,7 @@ package struct CertificateAuthority {
                     extensions: [
                         (NID_basic_constraints, "critical,CA:TRUE"), (NID_key_usage, "critical,keyCertSign,cRLSign"),
                         (NID_subject_key_identifier, "hash"),
-                    ]), passphrase: try KeyPassphrase.first())
+                    ], backdatedSeconds: backdatedSeconds), passphrase: try KeyPassphrase.first())
         }
         OpenSSL.start()
         let (certificate, key) = try identity.read()
@@ -59,7 +59,9 @@ package struct CertificateAuthority {
 
     /// Sees to it that the files hold a certificate with this name that is valid for the hosts. Members are servers and clients of each other.
     /// Nil: they did already.
-    package func issue(_ identity: TLSSettings.Identity, name: String, hosts: [String], days: UInt64) throws(TLSError) -> Reason? {
+    package func issue(_ identity: TLSSettings.Identity, name: String, hosts: [String], days: UInt64, backdatedSeconds: Int = 0) throws(TLSError)
+        -> Reason?
+    {
         guard let reason = try reasonToIssue(identity, hosts) else { return nil }
         try identity.write(
             CertificateDraft(
@@ -68,7 +70,7 @@ package struct CertificateAuthority {
                     (NID_basic_constraints, "critical,CA:FALSE"), (NID_key_usage, "critical,digitalSignature"),
                     (NID_ext_key_usage, hosts.isEmpty ? "clientAuth" : "serverAuth,clientAuth"),
                     (NID_subject_key_identifier, "hash"), (NID_authority_key_identifier, "keyid:always"),
-                ]), issuer: self, passphrase: try KeyPassphrase.first())
+                ], backdatedSeconds: backdatedSeconds), issuer: self, passphrase: try KeyPassphrase.first())
         return reason
     }
 

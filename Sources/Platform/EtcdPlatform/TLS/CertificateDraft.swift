@@ -13,6 +13,8 @@ struct CertificateDraft {
     /// By OpenSSL's numbers, in the words of its configuration files.
     var extensions: [(kind: Int32, value: String)]
     var strength = Strength.p256
+    /// The validity begins this long ago, for machines whose clocks are behind.
+    var backdatedSeconds: Int = 0
 
     /// Signed by `issuer`; nil: by itself. Returns nil if the library has refused; it then has an error for that.
     func make(issuer: CertificateAuthority? = nil) -> (certificate: OpenSSLObject, key: OpenSSLObject)? {
@@ -37,7 +39,7 @@ struct CertificateDraft {
         let name = unsafe X509_get_subject_name(made)
         let isNamed =
             unsafe X509_set_version(made, 2) == 1 && BN_to_ASN1_INTEGER(number.pointer, X509_get_serialNumber(made)) != nil
-            && X509_gmtime_adj(X509_getm_notBefore(made), 0) != nil
+            && X509_gmtime_adj(X509_getm_notBefore(made), -backdatedSeconds) != nil
             && X509_time_adj_ex(X509_getm_notAfter(made), days, 0, nil) != nil
             && subject.allSatisfy { unsafe X509_NAME_add_entry_by_txt(name, $0.field, COPENSSL_ASCII, $0.value, -1, -1, 0) == 1 }
             && X509_set_issuer_name(made, X509_get_subject_name(issuer)) == 1

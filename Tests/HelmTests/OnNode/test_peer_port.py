@@ -141,7 +141,10 @@ def test_a_cluster_of_the_last_release_keeps_its_addresses(etcd, tmp_path):
         earlier = etcd.name
         values |= {"recovery.restore": earlier} | etcd.await_backup(etcd.client.revision)
         etcd.kubectl("apply", "--filename=-", text=etcd.rendered(values))
-        etcd.until(lambda: etcd.name != earlier and etcd.is_rolled_out() and len(etcd.voters()) == 3, "the restored cluster serves")
+        etcd.until(lambda: etcd.name != earlier, "the record names the restored cluster")
+        # The replaced cluster accepts writes until its pods have read the record.
+        restored = f"state=running cluster={etcd.name.split('-')[0]}"
+        etcd.until(lambda: str(etcd.get("configmaps/etcd-cluster")["data"]).count(restored) == 3, "all pods run the restored cluster")
     etcd.settle()
     assert etcd.peer_schemes() == ["http"] * 3
     etcd.scale(0)

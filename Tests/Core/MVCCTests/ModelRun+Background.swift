@@ -37,7 +37,7 @@ extension ModelRun {
                 revision: next.revision, previous: expected.previous, dropped: (expected.dropped + next.dropped).sorted(), keep: next.keep)
         }
         #expect(job.revision == expected.revision && job.previous == expected.previous)
-        #expect(job.sortedDropped() == expected.dropped)
+        #expect(Array(job.sortedDropped()) == expected.dropped)
         #expect(job.keepsNothing == expected.keep.isEmpty)
         waitingJobs.append((job, expected))
     }

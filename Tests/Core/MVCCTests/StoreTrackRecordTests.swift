@@ -96,7 +96,7 @@ import Testing
         // The compaction runs again and deletes all rows except the last tombstone.
         var job: CompactionJob?
         while again.needsCompactionTurn { job = again.advanceCompaction(budget: 100) ?? job }
-        #expect(job?.dropped.contains { $0.main == current } == false && job?.remembersHash == false)
+        #expect(job?.sortedDropped().contains { $0.main == current } == false && job?.remembersHash == false)
         #expect(throws: StoreError.compacted) { try again.compact(to: current) }
     }
 
@@ -132,7 +132,7 @@ import Testing
         let revision = store.currentRevision
         try store.compact(to: revision)
         let job = store.advanceCompaction(budget: 100)
-        #expect(job?.sortedDropped() == [Revision(main: 2, sub: 0), Revision(main: 3, sub: 0)])
+        #expect(job.map { Array($0.sortedDropped()) } == [Revision(main: 2, sub: 0), Revision(main: 3, sub: 0)])
         let found = store.revision(of: Bytes("a").span, at: revision)
         #expect(found == Revision(main: 3, sub: 1))
     }

@@ -2,10 +2,7 @@ import EtcdBase
 
 extension KeyIndex {
     func startCompaction(to revision: Int64, previous: Int64, remembersHash: Bool) -> CompactionWalk {
-        var walk = CompactionWalk(revision: revision, previous: previous, remembersHash: remembersHash, end: dirty.count)
-        // No more than this can be dropped. As with `dirty`, growing would copy all of it in a single slice.
-        walk.dropped.reserveCapacity(supersededCount + dirty.count)
-        return walk
+        CompactionWalk(revision: revision, previous: previous, remembersHash: remembersHash, end: dirty.count)
     }
 
     /// Visits up to `budget` records, and fewer if they have long histories. Returns true when the walk is complete. `walk` then has the

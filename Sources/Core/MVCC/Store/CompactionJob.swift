@@ -11,11 +11,11 @@ package struct CompactionJob: Sendable {
     /// Revision of the compaction before; −1 if there was none.
     package let previous: Int64
     /// Rows to delete; not sorted. All are ≤ revision.
-    package let dropped: [Revision]
+    package let dropped: DroppedRevisions
     /// No key was alive at the revision.
     package let keepsNothing: Bool
     /// False if the previous compaction had not finished: then the hash would not be comparable.
     package let remembersHash: Bool
 
-    package func sortedDropped() -> [Revision] { dropped.sorted() }
+    package func sortedDropped() -> PackedRevisions { dropped.sorted() }
 }

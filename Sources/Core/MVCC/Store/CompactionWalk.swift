@@ -14,7 +14,7 @@ struct CompactionWalk {
     var write = 0
     /// So many revisions of the record at `read` are in `dropped` already.
     var taken = 0
-    var dropped: [Revision] = []
+    var dropped: DroppedRevisions = DroppedRevisions()
 
     /// After the dirty list: whether nothing up to the revision is left, and the first key that was not looked at for that.
     var keepsNothing = false

@@ -18,6 +18,6 @@ extension Store {
         // Rows that a compaction has dropped may still be stored, but do not count.
         return HashInputs(
             revision: revision, compactRevision: compactRevision, currentRevision: currentRevision,
-            skipped: [skipped] + jobs.map(\.dropped) + (compaction.map { [$0.dropped] } ?? []), readsValues: readsValues)
+            skipped: skipped, dropped: jobs.map(\.dropped) + (compaction.map { [$0.dropped] } ?? []), readsValues: readsValues)
     }
 }

@@ -13,13 +13,12 @@ package struct BackendCompaction: Sendable {
     package let revision: Int64
     /// Revision of the compaction before this one; −1 if there was none.
     private let previous: Int64
-    private let dropped: [Revision]
+    /// Those that no slice has passed yet.
+    private var dropped: PackedRevisions
     private let keepsNothing: Bool
 
     /// First row of the next slice.
     private var next = Revision.least
-    /// First of `dropped` at or after `next`.
-    private var nextDropped = 0
     private var isScheduled = false
     /// The ranges from `next` on in which no row is dropped.
     private var untouched: ArraySlice<KeptRows> = []
@@ -31,10 +30,10 @@ package struct BackendCompaction: Sendable {
     /// By the last slice.
     package private(set) var lastDeleted: [Revision] = []
 
-    /// `dropped` ascends, all ≤ revision. `keepsNothing`: no key was alive at `revision`.
-    package init(revision: Int64, previous: Int64, dropped: [Revision], keepsNothing: Bool) {
+    /// All of `dropped` are ≤ revision. `keepsNothing`: no key was alive at `revision`.
+    package init(revision: Int64, previous: Int64, dropped: PackedRevisions, keepsNothing: Bool) {
         precondition(previous < revision)
-        assert(zip(dropped, dropped.dropFirst()).allSatisfy { $0 < $1 } && (dropped.last?.main ?? 0) <= revision)
+        assert(dropped.allSatisfy { $0.main <= revision })
         self.revision = revision
         self.previous = previous
         self.dropped = dropped
@@ -115,8 +114,8 @@ package struct BackendCompaction: Sendable {
 
     /// Adds the row to the hash unless it does not count; returns true if the row is to be deleted.
     private mutating func visit(_ row: Revision, _ isTombstone: Bool, _ bytes: RawSpan, _ long: LongRow?) -> Bool {
-        while nextDropped < dropped.count, dropped[nextDropped] < row { nextDropped += 1 }
-        let isDropped = nextDropped < dropped.count && dropped[nextDropped] == row
+        dropped.remove(before: row)
+        let isDropped = dropped.first == row
         let isLeftOut = row.main <= previous && ((isDropped && !keepsNothing) || (isTombstone && row.main == previous))
         if !isLeftOut { hash = HashRows.sum(hash, row, isTombstone, bytes, long) }
         if !isDropped { open.add(row, isTombstone, bytes, long) }
@@ -126,10 +125,10 @@ package struct BackendCompaction: Sendable {
     /// The store has none until this compaction adds its own, so that none is outdated if it fails.
     private mutating func takeUntouchedRanges(of writer: BackendWriter) {
         guard case .lmdb(let store) = writer.engine else { return }
-        var place = 0
+        var ahead: PackedRevisions = dropped
         let ranges = store.keptRows.withLock { exchange(&$0, with: []) }.filter { kept in
-            while place < dropped.count, dropped[place] < kept.range.lowerBound { place += 1 }
-            let isTouched = place < dropped.count && dropped[place] < kept.range.upperBound
+            ahead.remove(before: kept.range.lowerBound)
+            let isTouched = ahead.first.map { $0 < kept.range.upperBound } ?? false
             return !isTouched && kept.range.upperBound <= Revision(main: revision + 1, sub: 0)
         }
         untouched = ranges[...]

@@ -146,5 +146,5 @@ package enum ReceivedDatabase {
 
 extension IndexLoader {
     /// With a seed that clients cannot know, so that they cannot choose keys with the same hash.
-    static var seeded: IndexLoader { IndexLoader(hashSeed: Entropy.number()) }
+    static var seeded: IndexLoader { IndexLoader(hashSeed: Entropy.number(), reservedBytesMax: MemoryLimit.ofProcess.bytes / 32) }
 }

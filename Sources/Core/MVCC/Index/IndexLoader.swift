@@ -30,11 +30,12 @@ package final class IndexLoader: RowReceiver {
 
     /// A batch stays in the processor's cache. While another thread has the index, it grows up to `waitingFactor` times that.
     private static let (batchRows, batchKeyBytes, waitingFactor) = (1 << 12, 1 << 20, 16)
-    /// Memory is reserved for no more keys than this, since the number may come from a damaged file.
-    private static let expectedRowsMax = 1 << 27
+    /// Memory is reserved for no more keys than this. The number of rows may come from a damaged file, and most rows may be history.
+    private let expectedRowsMax: Int
 
-    /// `hashSeed` should be different for each process.
-    package init(hashSeed: UInt64 = Store.fixedHashSeed) {
+    /// `hashSeed` should be different for each process. `reservedBytesMax`: for a table that may stay nearly empty. Further keys make it grow.
+    package init(hashSeed: UInt64 = Store.fixedHashSeed, reservedBytesMax: Int = .max) {
+        expectedRowsMax = min(1 << 27, reservedBytesMax / 11)
         self.hashSeed = hashSeed
         state = Mutex(State(index: KeyIndex(hashSeed: hashSeed)))
     }
@@ -46,7 +47,7 @@ package final class IndexLoader: RowReceiver {
     /// A row that is no KeyValue.
     var damaged: Revision? { state.withLock { $0.damaged } }
 
-    package func expect(rowCount: Int) { state.withLock { $0.index.beginRestore(rowCount: min(rowCount, Self.expectedRowsMax)) } }
+    package func expect(rowCount: Int) { state.withLock { $0.index.beginRestore(rowCount: min(rowCount, expectedRowsMax)) } }
 
     package func receive(_ produce: (Take) -> Void) {
         var rows = RestoredRows()

@@ -51,6 +51,7 @@ extension Replica {
         advanceCompaction(into: &effects)
         deliverWatches(into: &effects)
         commitIfDue(into: &effects)
+        raft.holdApplying(hasAppliedEnough)
         publish(into: &effects)
         holdBackCommitNews(&effects)
     }

@@ -11,6 +11,7 @@ extension ReplicaConfiguration {
         answerBytesMax = .max
         answerBytesPerTurn = min(memory.bytes / 64, 128 << 20)
         freeMemory = MemoryBudget(memory, messageBytes: maxRequestBytes).freeMemory
+        overlayBytesMax = memory.bytes / 24
         guard !memory.isAmple else { return }
         let requests = 4 * maxRequestBytes
         logBytesMax = memory.bound(logBytesMax, part: 16, atLeast: requests)

@@ -37,9 +37,11 @@ package struct ChangeSet: ~Copyable {
 
     package var isEmpty: Bool { changes.isEmpty }
 
+    package var memoryBytes: Int { bytes.count + changes.count * MemoryLayout<Change>.stride }
+
     package mutating func removeAll() {
         // The next turn of puts is likely to be as large. A large deletion is rare.
-        let isLargeDeletion: Bool = bytes.count + changes.count * MemoryLayout<Change>.stride > 1 << 20 && changes.last?.isDelete == true
+        let isLargeDeletion: Bool = memoryBytes > 1 << 20 && changes.last?.isDelete == true
         bytes.removeAll(keepingCapacity: !isLargeDeletion)
         changes.removeAll(keepingCapacity: !isLargeDeletion)
     }

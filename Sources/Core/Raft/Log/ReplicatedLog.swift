@@ -21,6 +21,8 @@ struct ReplicatedLog: ~Copyable {
     private(set) var committed: LogIndex
     private(set) var applied: LogIndex
     private(set) var handedToApply: LogIndex
+    /// No entry is handed out to be applied.
+    var isApplyingHeld: Bool = false
     private(set) var handedToLog: LogIndex
     private(set) var durable: LogIndex
     /// A received snapshot that replaces the log and is not yet part of an output. While there is one, `snapshotInstalling` is set.
@@ -301,13 +303,13 @@ struct ReplicatedLog: ~Copyable {
     }
 
     /// Entries may be applied that `takeToApply` has not returned yet.
-    var hasEntriesToApply: Bool { snapshotInstalling == nil && handedToApply < Swift.min(committed, durable) }
+    var hasEntriesToApply: Bool { snapshotInstalling == nil && !isApplyingHeld && handedToApply < Swift.min(committed, durable) }
 
     /// Returns the range of entries that may now be applied, and counts them as handed out: `bytesMax` of data, and one entry more. Empty
     /// (last < first) if there are none.
     mutating func takeToApply(bytesMax: Int) -> (first: LogIndex, last: LogIndex) {
         let first = handedToApply.next
-        guard snapshotInstalling == nil else { return (first, handedToApply) }
+        guard snapshotInstalling == nil, !isApplyingHeld else { return (first, handedToApply) }
         let end = Swift.min(committed, durable)
         var bytes = 0
         while handedToApply < end, bytes <= bytesMax {
@@ -320,6 +322,9 @@ struct ReplicatedLog: ~Copyable {
         checkOrder()
         return (first, handedToApply)
     }
+
+    /// The entries after `applied` are handed out again.
+    mutating func takeBackUnapplied() { handedToApply = applied }
 
     /// Checks the invariants in the type's comment. Called once per output, where the comparisons cost nothing measurable.
     private func checkOrder() {

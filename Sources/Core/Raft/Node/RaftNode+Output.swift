@@ -17,6 +17,12 @@ extension RaftNode {
         advanceCommit()
     }
 
+    /// While this is true, outputs have no entries to apply. All else goes on.
+    package mutating func holdApplying(_ isHeld: Bool) { log.isApplyingHeld = isHeld }
+
+    /// For a caller that has applied only the first entries of an output, and has reported those. A later output has the rest.
+    package mutating func takeBackUnapplied() { log.takeBackUnapplied() }
+
     /// Fills `output` with what is to be done since the last call. The comment of `RaftNode` says what the caller does with it. A
     /// call with nothing new is harmless.
     package mutating func takeOutput(into output: inout RaftOutput) {

@@ -29,7 +29,7 @@ extension Replica {
         let open = state.store.backend.openOperations
         guard open > 0, commits.inFlight < configuration.commitsInFlight else { return }
         let isFull = open >= configuration.commitOperations || state.store.backend.openByteCount >= configuration.commitBytes
-        guard isFull || nextCommit <= now else { return }
+        guard isFull || isOverlayFull || nextCommit <= now else { return }
         sealOpenBatch(into: &effects)
     }
 

@@ -66,8 +66,10 @@ package struct ReplicaConfiguration: Sendable {
     package var inflightMessagesMax = 512
     /// Bytes of entries in those messages.
     package var inflightBytesMax: Int = .max
-    /// Bytes of entries that one turn applies. Their changes stay in memory until the turn ends.
+    /// Bytes of entries that one turn applies, and of the changes that they make. Those stay in memory until the turn ends.
     package var appliedBytesMax: Int = 64 << 20
+    /// No entry is applied while the rows that the database has yet to commit take more memory.
+    package var overlayBytesMax: Int = .max
     /// Bytes of proposals that may wait to be committed.
     package var uncommittedBytesMax = 1 << 28
     /// Rounds of linearizable reads that may wait for a leader or for its answer.

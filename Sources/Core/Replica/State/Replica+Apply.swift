@@ -37,14 +37,23 @@ extension Replica {
             guard !state.store.backend.isDamaged else { return }
             state.advance(to: entry)
             index = index.next
+            if hasAppliedEnough { break }
         }
         quotas.note(state.changes, from: firstChange, in: state.store, now: now)
         quotas.release(answeredIn: proposals)
-        endApplied(through: output.lastToApply, into: &effects)
+        endApplied(through: index.previous, into: &effects)
         state.storePosition()
         raft.applied(through: state.applied)
+        if index <= output.lastToApply { raft.takeBackUnapplied() }
+        raft.holdApplying(hasAppliedEnough)
         noteNewcomer()
     }
+
+    /// A short entry can change many keys or long values, so the work is bounded by what it has produced. Applying continues when the watches
+    /// have the turn's changes, and the database has committed enough. Only the time of an entry depends on this, not its effect.
+    var hasAppliedEnough: Bool { state.changes.memoryBytes > configuration.appliedBytesMax || isOverlayFull }
+
+    var isOverlayFull: Bool { state.store.backend.overlayBytes > configuration.overlayBytesMax }
 
     private mutating func applyRequest(_ entry: Entry, into effects: inout Effects) -> EntryOutcome {
         let isReplayed: Bool = state.isReplayed(entry.index)

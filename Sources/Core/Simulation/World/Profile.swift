@@ -199,6 +199,8 @@ struct RunLimits: Sendable {
         replica.sharedLogBytes = dice.pick([0, 2000, 1 << 20, 1 << 20])
         replica.commitOperations = dice.skewed(1...4096)
         replica.commitsInFlight = dice.within(1...3)
+        // With the smallest batches, applying also waits for the database.
+        if replica.commitOperations < 16 { (replica.appliedBytesMax, replica.overlayBytesMax) = (1 << 10, replica.commitOperations << 10) }
         replica.progressInterval = .seconds(dice.pick([5, 30, 600]))
         replica.watchStreamBytes = dice.pick([1 << 10, 1 << 14, 1 << 20])
         replica.quotaBytes = 0
@@ -232,6 +234,7 @@ struct RunLimits: Sendable {
         replica.messageBytesMax = defaults.messageBytesMax
         replica.inflightMessagesMax = defaults.inflightMessagesMax
         replica.commitOperations = defaults.commitOperations
+        (replica.appliedBytesMax, replica.overlayBytesMax) = (defaults.appliedBytesMax, defaults.overlayBytesMax)
         replica.catchUpEntries = max(replica.catchUpEntries, 50)
         replica.snapshotCount = max(replica.snapshotCount, 50)
         replica.servesAsLearner = true

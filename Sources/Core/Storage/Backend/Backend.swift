@@ -24,6 +24,7 @@ package struct Backend: ~Copyable {
     /// Oldest first.
     var sealed: [CommitBatch] = []
     var sealedBytes = 0
+    private var sealedOperations: Int = 0
 
     var openRows: [RowEntry] = []
     var openBytes = ByteBuffer()
@@ -174,6 +175,7 @@ package struct Backend: ~Copyable {
         openStart = .greatest
         sealed.append(batch)
         sealedBytes += batch.byteCount
+        sealedOperations += operations
         return batch
     }
 
@@ -181,7 +183,10 @@ package struct Backend: ~Copyable {
     /// committed data.
     package mutating func committed(_ id: CommitBatch.ID) {
         let done = sealed.prefix { $0.id <= id }
-        for batch in done { sealedBytes -= batch.byteCount }
+        for batch in done {
+            sealedBytes -= batch.byteCount
+            sealedOperations -= batch.operations
+        }
         sealed.removeFirst(done.count)
         overlayStart = sealed.lazy.compactMap { $0.rows.first }.first ?? openStart
         renew()
@@ -196,6 +201,9 @@ package struct Backend: ~Copyable {
     }
 
     package var uncommittedBytes: Int { sealedBytes + openByteCount }
+
+    /// About the memory of what is not committed yet. Each operation also has an entry in its batch's table.
+    package var overlayBytes: Int { uncommittedBytes + 64 * (sealedOperations + openOperations) }
 
     /// The store's size on disk, including what is not committed yet.
     package var sizeBytes: Int64 { usage.size + Int64(uncommittedBytes) }

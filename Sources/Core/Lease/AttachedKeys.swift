@@ -26,12 +26,13 @@ struct AttachedKeys: ~Copyable {
 
     init() {}
 
-    /// Adds the key to the list that begins at `head`, unless it is there already.
-    mutating func insert(_ key: RawSpan, slot: UInt32, head: inout UInt32) {
+    /// Adds the key to the list that begins at `head`, unless it is there already. Returns whether it was added.
+    @discardableResult
+    mutating func insert(_ key: RawSpan, slot: UInt32, head: inout UInt32) -> Bool {
         if (count + 1) * 3 > table.count * 2 { growTable() }
         let hash = Self.hash(key, slot)
         let place = find(key, slot, hash)
-        guard table[place] == Self.none else { return }
+        guard table[place] == Self.none else { return false }
         let node = Node(key: arena.insert(key), slot: slot, hash: hash, next: head, previous: Self.none)
         let number: UInt32
         if freeNode != Self.none {
@@ -46,13 +47,17 @@ struct AttachedKeys: ~Copyable {
         head = number
         table[place] = number
         count += 1
+        return true
     }
 
-    /// Has no effect if the key is not in the list.
-    mutating func remove(_ key: RawSpan, slot: UInt32, head: inout UInt32) {
-        guard count > 0 else { return }
+    /// Returns false if the key is not in the list.
+    @discardableResult
+    mutating func remove(_ key: RawSpan, slot: UInt32, head: inout UInt32) -> Bool {
+        guard count > 0 else { return false }
         let place = find(key, slot, Self.hash(key, slot))
-        if table[place] != Self.none { removeNode(at: place, head: &head) }
+        guard table[place] != Self.none else { return false }
+        removeNode(at: place, head: &head)
+        return true
     }
 
     mutating func removeAll(head: inout UInt32) {

@@ -40,6 +40,9 @@ package struct Lessor: ~Copyable {
     private static let spreadThreshold = 1000
     private static let spreadPerSecond = 750
 
+    /// No lease has more `endingBytes` than this one once had.
+    private var largest: (slot: Int, endingBytes: Int) = (0, 0)
+
     struct Lease {
         /// 0: the slot is free.
         var id: LeaseID
@@ -49,6 +52,8 @@ package struct Lessor: ~Copyable {
         var deadline: Instant
         /// The first of the attached keys in `keys`.
         var head: UInt32 = AttachedKeys.none
+        /// The memory that deleting them takes.
+        var endingBytes: Int = 0
 
         /// Has a meaning on the primary only.
         var successor: Successor
@@ -124,13 +129,26 @@ package struct Lessor: ~Copyable {
     /// Attaches the key to the lease. Has no effect if it is attached already.
     package mutating func attach(_ key: RawSpan, to id: LeaseID) throws(LeaseError) {
         guard let slot = slots[id] else { throw .notFound }
-        keys.insert(key, slot: slot, head: &leases[Int(slot)].head)
+        guard keys.insert(key, slot: slot, head: &leases[Int(slot)].head) else { return }
+        leases[Int(slot)].endingBytes += Self.endingBytes(of: key)
+        if leases[Int(slot)].endingBytes >= largest.endingBytes { largest = (Int(slot), leases[Int(slot)].endingBytes) }
     }
 
     /// Has no effect if the lease does not exist (it may just have been revoked) or the key is not attached.
     package mutating func detach(_ key: RawSpan, from id: LeaseID) {
         guard let slot = slots[id] else { return }
-        keys.remove(key, slot: slot, head: &leases[Int(slot)].head)
+        if keys.remove(key, slot: slot, head: &leases[Int(slot)].head) { leases[Int(slot)].endingBytes -= Self.endingBytes(of: key) }
+    }
+
+    /// A lease's keys are listed, and then deleted in one revision, as by a range deletion (`Store+DeletionCost`).
+    private static func endingBytes(of key: RawSpan) -> Int { 200 + 4 * key.byteCount }
+
+    /// The most memory that the end of one lease takes, or a little more. Looks at all leases only after a large one has shrunk by an eighth.
+    package mutating func endingBytesMax() -> Int {
+        guard largest.endingBytes > 256 << 10, leases[largest.slot].endingBytes < largest.endingBytes / 8 * 7 else { return largest.endingBytes }
+        largest.endingBytes = 0
+        for slot in leases.indices where leases[slot].endingBytes > largest.endingBytes { largest = (slot, leases[slot].endingBytes) }
+        return largest.endingBytes
     }
 
     /// Applies a checkpoint: the remaining TTL that the next leader starts with, or 0 for the whole TTL. Returns the row to write, or

@@ -68,6 +68,7 @@ extension Replica {
         compactByItself()
         tendSpace(into: &effects)
         admitWaitingDeletions(into: &effects)
+        dataRoom.note(revision: state.store.currentRevision)
         reads.repeatConfirmation(with: &raft)
         trackedCalls.tick(callWindow, now: now, effects.responses)
         releaseAbandonedLocks()

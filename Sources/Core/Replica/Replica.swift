@@ -34,6 +34,8 @@ package struct Replica: ~Copyable {
     var quotas: PrefixQuotas
     /// The memory of range deletions, and those that wait for it.
     var deletions: RangeDeletions = .init()
+    /// How much may be stored before the memory is measured again.
+    var dataRoom: DataRoom = .init()
     /// What shows that proposals are lost.
     var fences: FenceTracking
     /// What became of the proxies' calls, and the proxies that wait to be told.

@@ -14,6 +14,9 @@ struct KeyArena: ~Copyable {
     /// Heads of the lists of free blocks, by size / 8; a free block's first word is the next one's address.
     private let freeBlocks: UnsafeMutablePointer<UnsafeMutableRawPointer?>
 
+    /// Of the blocks in those lists.
+    private(set) var freeBytes: Int = 0
+
     static let smallBytesMax = 1024
     private static let classes = smallBytesMax / 8 + 1
 
@@ -43,6 +46,7 @@ struct KeyArena: ~Copyable {
         guard size <= KeyArena.smallBytesMax else { return unsafe KeyArena.fromSystem(size) }
         if let block = unsafe freeBlocks[size / 8] {
             unsafe freeBlocks[size / 8] = block.load(as: UnsafeMutableRawPointer?.self)
+            freeBytes &-= size
             return unsafe block
         }
         if left < size { addChunk() }
@@ -72,6 +76,7 @@ struct KeyArena: ~Copyable {
         guard size <= KeyArena.smallBytesMax else { return unsafe free(block) }
         unsafe block.storeBytes(of: freeBlocks[size / 8], as: UnsafeMutableRawPointer?.self)
         unsafe freeBlocks[size / 8] = block
+        freeBytes &+= size
     }
 
     /// For blocks that are still in use when the arena is freed.

@@ -94,6 +94,12 @@ package final class AnswerOutline {
         return rows.sortSize
     }
 
+    /// The memory that this sort is yet to take for the keys that it has so far.
+    package var sortingBytes: Int {
+        guard !isMeasured, next < gaps.count, case .rows(let rows) = gaps[next].content else { return 0 }
+        return rows.sorter?.sortingBytes ?? 0
+    }
+
     // MARK: Jobs
 
     /// A job for the next piece, which `prepare` or `appendPart` takes up. Nil if that piece is short, or needs only the index. The limits are theirs.

@@ -45,6 +45,9 @@ final class RowSorter {
         out.appendNumber(0x20, UInt64(seen))
     }
 
+    /// What sorting the items takes in addition to them: the sort's own buffer and the rows, and for values two lists more.
+    var sortingBytes: Int { items.count * (request.sortTarget == .value ? 128 : 48) }
+
     /// There is one more key in the range. Returns its place, or nil if it is not considered.
     func count() -> Int64? {
         seen += 1

@@ -1,5 +1,6 @@
 import EtcdBase
 import EtcdWire
+import Storage
 
 /// Estimates the memory that a range deletion takes until the database has committed it. A deletion is one revision, so it cannot be split.
 extension Store {
@@ -33,6 +34,21 @@ extension Store {
         }
         return sample.deletionBytes(keys: keys)
     }
+
+    /// The memory that the puts with `ignore_value` take until they are committed, in whichever branch. Each writes its old value again: to the
+    /// change set, the open batch and the database's pages.
+    package func keptValueBytes(_ plan: borrowing TxnPlan, in message: RawSpan) -> Int {
+        var bytes: Int = 0
+        for case .put(let request) in plan.operations where request.ignoreValue {
+            guard let ref = index.find(message.subscripted(request.key)), ref.isAlive else { continue }
+            bytes += ref.valueBytes ?? backend.rowLength(at: ref.latest) ?? 0
+        }
+        return 4 * bytes
+    }
+
+    /// What deleting all keys in small parts and compacting them adds to the index's memory. A key gets a history and a place in the dirty list,
+    /// and each revision a few bytes in the compaction's list. The arena's free blocks are used first.
+    package var emptyingBytes: Int { max(0, 24 * index.liveCount - index.arena.freeBytes) + 16 * index.keyCount + 4 * index.supersededCount }
 
     private static func deletedRanges(_ plan: borrowing TxnPlan, level: Int, in message: RawSpan) -> [(start: [UInt8], end: [UInt8])] {
         var ranges: [(start: [UInt8], end: [UInt8])] = []

@@ -52,6 +52,13 @@ package struct TxnPlan: ~Copyable {
         try decode(message, ByteRange(offset: 0, count: message.byteCount))
     }
 
+    /// For a request that may not have been admitted, such as one in a log line. False if it has too many operations to be worth their memory.
+    package mutating func decodeUnlessHuge(_ message: RawSpan) throws(WireError) -> Bool {
+        if message.byteCount >= TxnShape.longBytes, try TxnShape(message).planBytes >= 8 << 20 { return false }
+        try decode(message)
+        return true
+    }
+
     private mutating func decodeLevel(_ message: RawSpan, _ cursor: FieldCursor) throws(WireError) -> Int {
         let index = levels.count
         levels.append(Level(compares: 0..<0, success: 0..<0, failure: 0..<0))

@@ -145,6 +145,7 @@ extension Replica {
         do throws(WireError) { put = try .init(decoding: message) } catch { throw .malformed(error) }
         do throws(StoreError) { try RequestValidation.check(put) } catch { throw CallError(error) }
         if !state.fits(put) { try refuseForSpace(put, request, batch) }
+        if !dataRoom.take(bytes: message.byteCount) { try checkRoomForData() }
         if quotas.concerns(message.subscripted(put.key)) { return try proposeWithinQuotas(put, request, batch) }
         try proposeWrite(message, field: RequestField.put, request, batch)
     }
@@ -171,6 +172,7 @@ extension Replica {
         _ request: Request, _ batch: RequestBatch, _ responses: ResponseBuilder, into effects: inout Effects
     ) throws(CallError) {
         let message = batch.block.span.subscripted(request.range)
+        if message.byteCount >= TxnShape.longBytes { try checkShape(ofTxn: message) }
         do throws(WireError) { try state.plan.decode(message) } catch { throw .malformed(error) }
         do throws(StoreError) {
             try RequestValidation.check(state.plan, in: message, operationsMax: configuration.maxTxnOps)
@@ -204,8 +206,10 @@ extension Replica {
             throw failure
         }
         let deletionBytes: Int = isPermitted ? state.store.deletionBytes(&state.plan, in: message, exactFromBytes: RangeDeletions.largeBytes) : 0
-        if try waitsForMemory(bytes: deletionBytes, request, batch) { return }
+        let valueBytes: Int = isPermitted ? state.store.keptValueBytes(state.plan, in: message) : 0
+        if try waitsForMemory(bytes: deletionBytes, valueBytes: valueBytes, request, batch) { return }
         if try checkQuotaOrProposeClaim(request, batch) { return }
+        if !dataRoom.take(bytes: message.byteCount, keys: state.plan.operations.count) { try checkRoom(forTxn: message) }
         if quotas.concerns(state.plan, in: message) { return try proposeWithinQuotas(txn: request, batch) }
         try proposeWrite(message, field: RequestField.txn, request, batch)
     }
@@ -232,6 +236,7 @@ extension Replica {
         var grant: Etcdserverpb.LeaseGrantRequest
         do throws(WireError) { grant = try .init(decoding: message) } catch { throw .malformed(error) }
         try space.check(cost: Quota.leaseGrantCost, state, now: now)
+        if !dataRoom.take(bytes: 0) { try checkRoomForData() }
         // When the client leaves the choice to the server, etcd uses a request id, made positive (formats.md §9).
         while grant.id == 0 { grant.id = Int64(bitPattern: proposals.nextID & (UInt64(Int64.max))) }
         var encoded = ByteBuffer(capacity: 32)

@@ -5,12 +5,15 @@ import Storage
 
 /// Carries out what `RangeDeletions` decides.
 extension Replica {
-    /// Returns true if the request is admitted again later. `bytes` is the memory that its range deletions need.
-    mutating func waitsForMemory(bytes: Int, _ request: Request, _ batch: RequestBatch) throws(CallError) -> Bool {
+    /// Returns true if the request is admitted again later. `bytes` is the memory that its range deletions need, and `valueBytes` that for the
+    /// values that it writes again.
+    mutating func waitsForMemory(bytes: Int, valueBytes: Int = 0, _ request: Request, _ batch: RequestBatch) throws(CallError) -> Bool {
+        let (isDeletion, bytes): (Bool, Int) = (bytes >= valueBytes, bytes + valueBytes)
         guard bytes > 0 else { return false }
         switch deletions.judge(bytes: bytes, uncommittedBytes: state.store.backend.uncommittedBytes, proposals, configuration, now: now) {
         case .propose: return false
-        case .reject: throw .noMemoryForDeletion(bytes: bytes, shortage: configuration.freeMemory.shortageText)
+        case .reject where isDeletion: throw .noMemoryForDeletion(bytes: bytes, shortage: configuration.freeMemory.shortageText)
+        case .reject: throw noMemory(bytes, advice: "use ignore_value on fewer keys at once")
         case .wait:
             var waiting: WaitingRequest = WaitingRequest(request, of: batch).alone()
             waiting.isPostponed = batch.hasWaited || batch.isItsTurn

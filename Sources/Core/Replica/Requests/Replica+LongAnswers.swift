@@ -155,6 +155,8 @@ extension Replica {
         let (atOnce, partBytes) = (configuration.answerBytesAtOnce, configuration.answerPartBytes)
         let textMax: Int = longAnswers.textBytesMax(of: outline, configuration, now: now)
         let wasMeasured: Bool = outline.isMeasured
+        // A job that has come back has sorted them already.
+        if !hasRead { try checkMemory(outline.sortingBytes, advice: "sort fewer keys, or read them in the order of the keys") }
         do throws(StoreError) {
             let bytesMax: Int = outline.bytes <= atOnce ? atOnce : partBytes
             if !hasRead, let job = try outline.beginJob(in: state.store, textMax: textMax, bytesMax: bytesMax, rowsMax: Self.rowsPerJob) {

@@ -53,7 +53,10 @@ extension Replica {
             return refuseV2(request.ticket, V2Error(.raftInternal, reason), responses)
         }
         guard !isApplyingLate, !proposals.isFull else { throw .grpc(.requestTooManyRequests) }
-        if message.method != .delete { try space.check(cost: Int64(message.path.count + message.value.count), state, now: now) }
+        if message.method != .delete {
+            try space.check(cost: Int64(message.path.count + message.value.count), state, now: now)
+            try checkRoom(forV2Write: bytes.byteCount)
+        }
         // The client's bytes stay as they are, because names and values need not be text. Of a field that occurs twice, the last one counts.
         var entry = ByteBuffer(capacity: bytes.byteCount + 11)
         entry.append(bytes)

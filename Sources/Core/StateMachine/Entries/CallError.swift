@@ -20,6 +20,10 @@ package enum CallError: Error, Equatable, Sendable {
     case transactionTooCostly
     /// A range deletion needs about so much memory, which is not free. It was not proposed.
     case noMemoryForDeletion(bytes: Int, shortage: String)
+    /// Another request needs about so much memory, which is not free. `advice`: how to make it smaller.
+    case noMemoryForRequest(bytes: Int, advice: String, shortage: String)
+    /// The stored data, with what is reserved for deleting it, fills the memory.
+    case noMemoryForData(shortage: String)
     /// The request was applied, but the member has no room for its answer.
     case answerTooLarge
     /// Its time ran out before there was a leader. This is Go's own error, which etcd passes on.
@@ -99,7 +103,7 @@ package enum CallError: Error, Equatable, Sendable {
         switch self {
         case .grpc(let error): error.code
         case .malformed, .nameIsNoText: 13
-        case .tooLargeToSend, .transactionTooCostly, .noMemoryForDeletion, .answerTooLarge: 8
+        case .tooLargeToSend, .transactionTooCostly, .noMemoryForDeletion, .noMemoryForRequest, .noMemoryForData, .answerTooLarge: 8
         case .deadlineExceeded: 4
         case .databaseLost, .notCaughtUp, .diskStalled, .otherOrigin, .dataContested, .authenticationPending, .shutOut, .fenced, .watchesRevoked:
             GRPCError.stopped.code
@@ -124,6 +128,10 @@ package enum CallError: Error, Equatable, Sendable {
         case .noMemoryForDeletion(let bytes, let shortage):
             "etcdserver: no memory for this deletion, which needs about \(1 + bytes >> 20) MiB; "
                 + "nothing was changed: delete fewer keys at once; \(shortage)"
+        case .noMemoryForRequest(let bytes, let advice, let shortage):
+            "etcdserver: no memory for this request, which needs about \(1 + bytes >> 20) MiB: \(advice); \(shortage)"
+        case .noMemoryForData(let shortage):
+            "etcdserver: no memory for more keys or leases; \(shortage). To make room, delete 1,000 keys at a time or revoke leases, and compact"
         case .answerTooLarge: "etcdserver: the changes were made, but the answer is too large"
         case .deadlineExceeded: "context deadline exceeded"
         case .databaseLost: Etcdserverpb.StatusResponse.databaseLost

@@ -126,7 +126,7 @@ enum AuditLine {
             list(&json) { json in key("delete", span.subscripted(delete.key), span.subscripted(delete.rangeEnd), &json) }
         default:
             var plan = TxnPlan()
-            try plan.decode(span)
+            guard try plan.decodeUnlessHuge(span) else { return json.field("keys_in_all", always: Int64(try TxnShape(span).itemCount)) }
             let (compares, operations) = (plan.compares, plan.operations)
             list(&json) { json in
                 for compare in compares.prefix(keysMax) {

@@ -45,7 +45,7 @@ enum RequestText {
 
     private static func transaction(_ span: RawSpan) throws(WireError) -> String {
         var plan = TxnPlan()
-        try plan.decode(span)
+        guard try plan.decodeUnlessHuge(span) else { return "too many operations" }
         let operations = plan.operations
         var parts = ["compares:\(plan.compares.count)"]
         for operation in operations.prefix(operationsMax) {

@@ -1,0 +1,46 @@
+import EtcdBase
+import EtcdWire
+import Lease
+import MVCC
+import StateMachine
+
+/// Refuses requests for which the member has no memory. That happens only before they are proposed: memory never changes what an entry does.
+extension Replica {
+    /// Less is not worth a measurement.
+    private static var largeBytes: Int { 1 << 20 }
+
+    func noMemory(_ bytes: Int, advice: String) -> CallError {
+        .noMemoryForRequest(bytes: bytes, advice: advice, shortage: configuration.freeMemory.shortageText)
+    }
+
+    func checkMemory(_ bytes: Int, advice: String) throws(CallError) {
+        if bytes >= Self.largeBytes, !configuration.freeMemory.fitsWork(bytes) { throw noMemory(bytes, advice: advice) }
+    }
+
+    /// Before a long transaction is decoded.
+    func checkShape(ofTxn message: RawSpan) throws(CallError) {
+        let shape: TxnShape
+        do throws(WireError) { shape = try TxnShape(message) } catch { throw .malformed(error) }
+        guard shape.operationsNeeded <= configuration.maxTxnOps else { throw CallError(StoreError.tooManyOperations) }
+        try checkMemory(shape.planBytes, advice: "send fewer operations at once")
+    }
+
+    /// Nobody can refuse the end of a lease, and a full member has to accept deletions. The memory for both is kept free. Applying pauses
+    /// between entries, so only the lease with the most keys counts.
+    mutating func checkRoomForData() throws(CallError) {
+        let memory: FreeMemory = configuration.freeMemory
+        guard dataRoom.measure(reservedBytes: state.store.emptyingBytes + state.lessor.endingBytesMax(), memory, retry: configuration.tick, now: now)
+        else { throw .noMemoryForData(shortage: memory.shortageText) }
+    }
+
+    /// For the transaction in `state.plan`. Kubernetes can still begin a compaction.
+    mutating func checkRoom(forTxn message: RawSpan) throws(CallError) {
+        if Quota.cost(of: state.plan) > 0, !Quota.isCompactionClaim(state.plan, in: message) { try checkRoomForData() }
+    }
+
+    /// A value is copied to the entry, the tree, the history of events, the database's batch and the answer, which also has the previous value.
+    mutating func checkRoom(forV2Write bytes: Int) throws(CallError) {
+        try checkMemory(10 * bytes, advice: "store a shorter value")
+        if !dataRoom.take(bytes: bytes) { try checkRoomForData() }
+    }
+}

@@ -1,0 +1,90 @@
+"""A member in a small control group survives the work that follows from what it has accepted (docs/reference/resources.md)."""
+
+import concurrent.futures
+import contextlib
+import itertools
+
+import grpc
+import pytest
+
+from etcdtest import paths
+from etcdtest.machine import memory_limit
+from etcdtest.pair import http
+from etcdtest.rpc import Client, kv
+from etcdtest.server import Server
+
+EVERYTHING = {"key": b"\0", "range_end": b"\0"}
+
+
+@pytest.fixture
+def small():
+    with Server(paths.OURS, flags=["--unsafe-no-fsync"], security=False) as server, memory_limit(server, 64 << 20):
+        yield server.start()
+        assert server.running(), server.log_tail()
+        server.kill()
+        with contextlib.closing(Client(server.start().address)) as client:
+            client.call("Range", key=b"after a crash")
+
+
+@pytest.fixture
+def client(small):
+    with contextlib.closing(Client(small.address)) as made:
+        yield made
+
+
+def name(number: int) -> bytes:
+    return (b"/jobs/%09d/" % number).ljust(120, b"x")
+
+
+def puts(numbers, **fields) -> list:
+    return [kv.RequestOp(request_put=kv.PutRequest(key=name(number), **fields)) for number in numbers]
+
+
+def is_refused(client: Client, method: str, **fields) -> bool:
+    try:
+        client.call(method, **fields)
+    except grpc.RpcError as error:
+        assert error.code() == grpc.StatusCode.RESOURCE_EXHAUSTED and "no memory for" in error.details(), error
+        return True
+    return False
+
+
+def fill(client: Client, **fields) -> int:
+    """Returns the number of keys at the first refusal."""
+    return next(at for at in itertools.count(0, 128) if is_refused(client, "Txn", success=puts(range(at, at + 128), **fields)))
+
+
+def test_a_full_member_sorts_or_refuses_and_can_be_emptied_and_filled_again(client):
+    count = fill(client, value=b"v")
+    assert is_refused(client, "Range", **EVERYTHING, sort_target="VALUE", sort_order="ASCEND", limit=10)
+    for at in range(0, count, 1000):
+        revision = client.call("DeleteRange", key=name(at), range_end=name(at + 1000)).header.revision
+    client.call("Compact", revision=revision, physical=True)
+    assert client.call("Range", **EVERYTHING).count == 0
+    assert fill(client, value=b"v") > count // 2
+
+
+def test_a_lease_that_fills_the_member_can_end(client):
+    lease = client.call("LeaseGrant", TTL=600).ID
+    assert fill(client, lease=lease) > 20_000
+    client.call("LeaseRevoke", ID=lease)
+    assert client.call("Range", **EVERYTHING).count == 0
+
+
+def test_short_requests_that_write_large_values_again(client):
+    for number in range(60):
+        client.call("Put", key=name(number), value=bytes(10**6))
+    assert is_refused(client, "Txn", success=puts(range(60), ignore_value=True))
+    with concurrent.futures.ThreadPoolExecutor(60) as pool:
+        assert not any(pool.map(lambda number: is_refused(client, "Put", key=name(number), ignore_value=True), range(60)))
+
+
+def test_a_transaction_far_past_its_limit(client):
+    with pytest.raises(grpc.RpcError, match="too many operations"):
+        client.call("Txn", success=[kv.RequestOp()] * 700_000)
+
+
+def test_a_v2_value_that_does_not_fit(small):
+    status, _, text = http(small.endpoint + "/v2/keys/report", "PUT", b"value=" + b"x" * 6_000_000)
+    assert status >= 400 and "no memory for this request" in text
+    assert http(small.endpoint + "/v2/keys/report", "PUT", b"value=" + b"x" * 500_000)[0] == 201

@@ -67,7 +67,6 @@ extension Replica {
         fences.age(now: now, requestTimeout: configuration.requestTimeout)
         compactByItself()
         tendSpace(into: &effects)
-        admitWaitingDeletions(into: &effects)
         dataRoom.note(revision: state.store.currentRevision)
         reads.repeatConfirmation(with: &raft)
         trackedCalls.tick(callWindow, now: now, effects.responses)

@@ -32,8 +32,6 @@ package struct Replica: ~Copyable {
     var proposals: ProposalQueue
     /// What the prefixes with a quota hold, and the writes that wait to be judged.
     var quotas: PrefixQuotas
-    /// The memory of range deletions, and those that wait for it.
-    var deletions: RangeDeletions = .init()
     /// How much may be stored before the memory is measured again.
     var dataRoom: DataRoom = .init()
     /// What shows that proposals are lost.

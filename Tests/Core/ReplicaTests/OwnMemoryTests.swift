@@ -26,10 +26,7 @@ import Testing
         let early = member.answers.count { tickets.contains($0.ticket) }
         #expect(early < tickets.count)
         member.isPrompt = true
-        for _ in tickets {
-            member.sync()
-            member.advance(.milliseconds(1))
-        }
+        try member.commitBatches()
         let revisions = try tickets.map { try member.answer($0, Etcdserverpb.PutResponse.self)?.header?.revision }
         #expect(revisions == (3...12).map { $0 })
     }

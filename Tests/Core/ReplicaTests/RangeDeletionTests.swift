@@ -8,6 +8,7 @@ import Testing
     private static func filled() throws -> SingleMember {
         var configuration = ReplicaConfiguration()
         configuration.freeMemory.fitsWork = { $0 < 4_000_000 }
+        configuration.overlayBytesMax = 500_000
         configuration.freeMemory.shortageText = "raise the limit"
         var member = try SingleMember.start(configuration)
         for prefix in ["a", "b"] {
@@ -48,17 +49,16 @@ import Testing
         #expect(answer?.succeeded == true)
     }
 
-    @Test func `deletions that fit one at a time wait for each other`() throws {
+    @Test func `deletions that fit one at a time are applied one at a time`() throws {
         var member = try Self.filled()
-        let entries = member.log.count
         member.isPrompt = false
         let tickets = [member.send(.deleteRange, Self.deletion("a", to: "b")), member.send(.deleteRange, Self.deletion("b", to: "c"))]
-        member.advance(.milliseconds(300))
-        let proposed = member.log.count - entries
-        #expect(proposed == 1)
-        member.isPrompt = true
         member.sync()
-        for _ in 0..<5 { member.advance(.milliseconds(100)) }
+        member.advance(.milliseconds(300))
+        let answered = member.answers.count { tickets.contains($0.ticket) }
+        #expect(answered == 1)
+        member.isPrompt = true
+        try member.commitBatches()
         let deleted = try tickets.map { try member.answer($0, Etcdserverpb.DeleteRangeResponse.self)?.deleted }
         #expect(deleted == [10, 10])
     }

@@ -194,6 +194,16 @@ struct SingleMember: ~Copyable {
         settle()
     }
 
+    /// Lets the database take the batches that have waited while `isPrompt` was false.
+    mutating func commitBatches() throws {
+        for batch in exchange(&batches, with: []) {
+            try writer.commit(batch)
+            box.replica.step(.committed(batch.id), now: now, into: &effects)
+        }
+        settle()
+        advance(.milliseconds(200))
+    }
+
     private mutating func settle(turns: Int = 50) {
         for _ in 0..<turns {
             box.replica.flush(now: now, into: &effects)

@@ -155,7 +155,7 @@ extension Replica {
         let delete: Etcdserverpb.DeleteRangeRequest.View
         do throws(WireError) { delete = try .init(decoding: message) } catch { throw .malformed(error) }
         do throws(StoreError) { try RequestValidation.check(delete) } catch { throw CallError(error) }
-        if try waitsForMemory(bytes: state.store.deletionBytes(delete, in: message), request, batch) { return }
+        try checkMemory(deletionBytes: state.store.deletionBytes(delete, in: message))
         try proposeWrite(message, field: RequestField.deleteRange, request, batch)
     }
 
@@ -205,9 +205,10 @@ extension Replica {
             guard batch.isAtBarrier else { return postpone(request, batch) }
             throw failure
         }
-        let deletionBytes: Int = isPermitted ? state.store.deletionBytes(&state.plan, in: message, exactFromBytes: RangeDeletions.largeBytes) : 0
-        let valueBytes: Int = isPermitted ? state.store.keptValueBytes(state.plan, in: message) : 0
-        if try waitsForMemory(bytes: deletionBytes, valueBytes: valueBytes, request, batch) { return }
+        if isPermitted {
+            let deletionBytes: Int = state.store.deletionBytes(&state.plan, in: message, exactFromBytes: Self.largeWorkBytes)
+            try checkMemory(deletionBytes: deletionBytes, valueBytes: state.store.keptValueBytes(state.plan, in: message))
+        }
         if try checkQuotaOrProposeClaim(request, batch) { return }
         if !dataRoom.take(bytes: message.byteCount, keys: state.plan.operations.count) { try checkRoom(forTxn: message) }
         if quotas.concerns(state.plan, in: message) { return try proposeWithinQuotas(txn: request, batch) }

@@ -3,18 +3,28 @@ import EtcdWire
 import Lease
 import MVCC
 import StateMachine
+import Storage
 
 /// Refuses requests for which the member has no memory. That happens only before they are proposed: memory never changes what an entry does.
 extension Replica {
     /// Less is not worth a measurement.
-    private static var largeBytes: Int { 1 << 20 }
-
-    func noMemory(_ bytes: Int, advice: String) -> CallError {
-        .noMemoryForRequest(bytes: bytes, advice: advice, shortage: configuration.freeMemory.shortageText)
-    }
+    static var largeWorkBytes: Int { 1 << 20 }
 
     func checkMemory(_ bytes: Int, advice: String) throws(CallError) {
-        if bytes >= Self.largeBytes, !configuration.freeMemory.fitsWork(bytes) { throw noMemory(bytes, advice: advice) }
+        guard bytes >= Self.largeWorkBytes, !configuration.freeMemory.fitsWork(bytes) else { return }
+        throw .noMemoryForRequest(bytes: bytes, advice: advice, shortage: configuration.freeMemory.shortageText)
+    }
+
+    /// For a write that deletes ranges, or writes old values again. Earlier writes do not count: this one is applied only when the database has
+    /// committed them.
+    func checkMemory(deletionBytes: Int, valueBytes: Int = 0) throws(CallError) {
+        let bytes: Int = deletionBytes + valueBytes
+        guard bytes >= Self.largeWorkBytes else { return }
+        let memory: FreeMemory = configuration.freeMemory
+        let freedBytes: Int = max(0, state.store.backend.overlayBytes - configuration.overlayBytesMax)
+        guard !memory.fitsWork(bytes - freedBytes) else { return }
+        if deletionBytes >= valueBytes { throw .noMemoryForDeletion(bytes: bytes, shortage: memory.shortageText) }
+        throw .noMemoryForRequest(bytes: bytes, advice: "use ignore_value on fewer keys at once", shortage: memory.shortageText)
     }
 
     /// Before a long transaction is decoded.

@@ -90,7 +90,7 @@ extension Replica {
         consider(raft.hasEntriesToApply ? now : nil)
         consider(sites.nextDeadline)
         consider(quotas.nextDeadline(now: now))
-        consider(early.nextDeadline)
+        consider(deadlineOfWaits(for: .catchingUp))
         consider(raft.isLeader ? leaseLeadership.nextDeadline(now: now) : nil)
         consider(raft.isLeader ? leaseLeadership.expiryDeadline(of: state.lessor) : nil)
         consider(nextV2Sweep)

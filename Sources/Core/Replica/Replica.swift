@@ -30,7 +30,7 @@ package struct Replica: ~Copyable {
     var state: ReplicatedState
     /// Requests on their way into the log, and the clients that wait for them.
     var proposals: ProposalQueue
-    /// What the prefixes with a quota hold, and the writes that wait to be judged.
+    /// What the prefixes with a quota hold.
     var quotas: PrefixQuotas
     /// How much may be stored before the memory is measured again.
     var dataRoom: DataRoom = .init()
@@ -43,7 +43,9 @@ package struct Replica: ~Copyable {
     private(set) var committedAtStart: LogIndex
     /// Linearizable reads that wait until enough is applied.
     var reads: ReadQueue
-    /// Requests that wait until this member has caught up with its cluster.
+    /// Requests that wait to be admitted again.
+    var waitingRoom: WaitingRoom = .init()
+    /// Whether this member has caught up with its cluster.
     var early: EarlyRequests
     /// Answers that are made piece by piece.
     var longAnswers: LongAnswers
@@ -70,7 +72,7 @@ package struct Replica: ~Copyable {
     var jobs = JobTracking()
     var compactions: CompactionTracking
     /// What keeps the database within its quota, and its file small.
-    var space: SpaceTracking<WaitingRequest>
+    var space: SpaceTracking
     /// What keeps a rollback to upstream etcd possible.
     var rollback: RollbackTracking
     /// Raft snapshots: this member's own, those that it sends, and the one that it receives.
@@ -137,7 +139,7 @@ package struct Replica: ~Copyable {
         leadership = Leadership(now: now)
         history = HistoryWatch(configuration.history, origin: configuration.origin, memory: configuration.siteMemory)
         corruption = CorruptionMonitor(configuration.corruption, now: now)
-        space = SpaceTracking(configuration.space, waitingBytesMax: EarlyRequests.bytesMax)
+        space = SpaceTracking(configuration.space)
         rollback = RollbackTracking(configuration.bbolt)
         sites = SiteTracking(configuration.sites, memory: configuration.siteMemory)
         commitNews = CommitNews(wait: configuration.commitNewsWait)

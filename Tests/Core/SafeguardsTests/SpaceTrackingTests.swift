@@ -10,13 +10,13 @@ import Testing
     private static let quotaBytes: Int64 = 1 << 20
     private static let timeout: Interval = .seconds(7)
     private let state: ReplicatedState
-    private var space: SpaceTracking<String>
+    private var space: SpaceTracking
 
     init() throws {
         state = try Fixtures.emptyState(quotaBytes: Self.quotaBytes)
         let configuration = SpaceConfiguration(
             maxRequestBytes: 1000, disarmsSpaceAlarm: true, electionTicks: 10, patience: Fixtures.patience, requestTimeout: Self.timeout)
-        space = SpaceTracking(configuration, waitingBytesMax: 100)
+        space = SpaceTracking(configuration)
     }
 
     private func refusal(cost: Int64, at now: Instant = Fixtures.start) -> CallError? {
@@ -37,18 +37,5 @@ import Testing
         #expect(!space.hasProposals)
         #expect(refusal(cost: Self.quotaBytes, at: Fixtures.start + Self.timeout) == .noSpace)
         #expect(try takeProposals() == proposals)
-    }
-
-    @Test func `the memory for waiting writes is limited, and a write that waits again keeps its deadline`() {
-        let accepted: [Bool] = ["first", "second"].map { space.hold($0, bytes: 100, now: Fixtures.start) }
-        #expect(accepted == [true, false])
-        let later: Instant = Fixtures.start + .seconds(5)
-        let mayRetry: Bool = space.beginRetries(state, now: later)
-        #expect(mayRetry)
-        while let write = space.nextRetry() { _ = space.hold(write, bytes: 100, now: later) }
-        #expect(space.hasWaitingWrites)
-        let expired: [String] = space.takeExpiredWrites(now: Fixtures.start + Self.timeout)
-        #expect(expired == ["first"])
-        #expect(!space.hasWaitingWrites)
     }
 }

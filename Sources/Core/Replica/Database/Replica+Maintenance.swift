@@ -15,8 +15,6 @@ struct JobTracking {
     private var next: UInt64 = 1
     /// Earlier jobs belong to a database that has been replaced.
     private var firstOfStore: UInt64 = 1
-    /// Questions for the hash of a revision. One is answered after the other.
-    var hashesToCome = Queue<WaitingRequest>()
 
     var isHashing: Bool { waiters.values.contains { if case .hashKV = $0.kind { true } else { false } } }
 
@@ -139,10 +137,7 @@ extension Replica {
     }
 
     private mutating func answerNextHashes(into effects: inout Effects) {
-        while !jobs.hashesToCome.isEmpty, !jobs.isHashing, let next = jobs.hashesToCome.popFirst() {
-            let responses = effects.responses[Int(next.loop)]
-            admit(next.batch(deliveredBytes: responses.deliveredBytes, queuedBytes: responses.queuedBytes), into: &effects)
-        }
+        while !jobs.isHashing, let next = waitingRoom.takeFirst(.hashing) { admitAgain(next.waiting, into: &effects) }
     }
 
     private func hashKVResponse(_ hash: UInt32, revision: Int64, compactRevision: Int64) -> Etcdserverpb.HashKVResponse {

@@ -93,8 +93,6 @@ struct SnapshotReceivingState {
     var installedAt: Instant = Instant(nanoseconds: .min)
     /// Set while this member has no state, because its database is lost.
     var replacesLost: LostDatabaseReminder?
-    /// Requests for the background thread, which wait until it has the new database.
-    var deferred: [WaitingRequest] = []
 }
 
 // MARK: - Sending
@@ -309,12 +307,7 @@ extension Replica {
         // A compaction that the leader had not finished is completed here, and answered then.
         if !state.store.needsCompactionTurn { answerCompactions(through: state.store.compactRevision, into: &effects) }
         startInstallation(into: &effects)
-        let deferred = snapshots.receiving.deferred
-        snapshots.receiving.deferred = []
-        for request in deferred {
-            let responses = effects.responses[Int(request.loop)]
-            admit(request.batch(deliveredBytes: responses.deliveredBytes, queuedBytes: responses.queuedBytes), into: &effects)
-        }
+        endWaits(for: .installation, into: &effects)
     }
 
     private mutating func replace(by newer: consuming ReplicatedState, _ snapshot: RaftSnapshot) {

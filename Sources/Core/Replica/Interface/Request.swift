@@ -98,12 +98,8 @@ package struct RequestBatch: Sendable {
     /// Bytes of answers that the loop has received since its start, and how many of them its clients have not read yet.
     package var deliveredBytes: Int
     package var queuedBytes: Int
-    /// The requests have waited behind a read barrier until their tokens must be known here.
-    var hasWaited = false
-    /// They come from that barrier just now, so the state is recent enough for a linearizable answer.
-    var isAtBarrier: Bool = false
-    /// The requests have waited until it was their clients' turn.
-    var isItsTurn = false
+    /// Of a request that is admitted again.
+    var waits: WaitRecord = .init()
 
     package init(
         loop: UInt8, block: ByteBlock, requests: [Request], signals: [FlowSignal] = [], callers: [Caller] = [], deliveredBytes: Int = 0,
@@ -133,8 +129,8 @@ struct WaitingRequest {
     var caller: Caller
     var loop: UInt8
     var block: ByteBlock
-    /// It is no read: once the barrier is reached, it is admitted again.
-    var isPostponed = false
+    /// Empty unless the request is to be admitted again.
+    private(set) var waits: WaitRecord = .init()
 
     init(_ request: Request, of batch: RequestBatch) {
         self.request = request
@@ -143,6 +139,15 @@ struct WaitingRequest {
         block = batch.block
     }
 
+    /// For a request that is admitted again after the wait.
+    init(_ request: Request, of batch: RequestBatch, for reason: WaitReason, now: Instant) {
+        self.init(request, of: batch)
+        waits = batch.waits
+        waits.begin(reason, now: now)
+    }
+
+    /// It waits behind a read barrier, but is no read.
+    var isPostponed: Bool { waits.last == .barrier }
     var call: ClientStream { ClientStream(loop: loop, ticket: request.ticket) }
     /// Who gets the next turn where clients take turns.
     var connection: ClientConnection { ClientConnection(loop: loop, number: caller.connection) }
@@ -166,13 +171,14 @@ struct WaitingRequest {
         return ByteRange(offset: bytes.count - range.count, count: range.count)
     }
 
-    /// A batch of this request alone.
-    func batch(deliveredBytes: Int, queuedBytes: Int) -> RequestBatch {
+    /// A batch of this request alone. `responses`: those of its loop.
+    func batch(_ responses: ResponseBuilder) -> RequestBatch {
         var alone = request
         alone.caller = 1
         var batch = RequestBatch(
-            loop: loop, block: block, requests: [alone], callers: [caller], deliveredBytes: deliveredBytes, queuedBytes: queuedBytes)
-        batch.hasWaited = isPostponed
+            loop: loop, block: block, requests: [alone], callers: [caller], deliveredBytes: responses.deliveredBytes,
+            queuedBytes: responses.queuedBytes)
+        batch.waits = waits
         return batch
     }
 }

@@ -23,13 +23,9 @@ struct PrefixQuotas {
         var awaited: QuotaAccount?
     }
 
-    /// Writes that cannot be judged yet.
+    /// About the writes that cannot be judged yet. They are in the `WaitingRoom`.
     private struct Held {
-        typealias Write = (request: WaitingRequest, account: QuotaAccount, deadline: Instant)
-
-        /// In their order.
-        var writes: [Write] = []
-        var bytes = 0
+        var hasWrites: Bool = false
         /// Something has happened that one of them may wait for.
         var mayContinue = false
         /// When to look at them even if nothing happens.
@@ -39,13 +35,8 @@ struct PrefixQuotas {
     private var ledger: QuotaLedger
     private var demands = QuotaDemands()
     private var held = Held()
-    /// The held writes that are still to be looked at in this turn, and the deadline of the one that is being admitted again.
-    private var retries: ArraySlice<Held.Write> = []
-    private var deadlineOfRetry: Instant?
-    private let timeout: Interval
 
     init(requestTimeout: Interval) {
-        timeout = requestTimeout
         ledger = QuotaLedger(countPatience: Interval(nanoseconds: requestTimeout.nanoseconds / 2))
     }
 
@@ -71,7 +62,7 @@ struct PrefixQuotas {
         if demands.hasReservations, demands.release(answeredIn: proposals) { held.mayContinue = true }
     }
 
-    private mutating func wakeHeldWrites() { if !held.writes.isEmpty { held.mayContinue = true } }
+    private mutating func wakeHeldWrites() { if held.hasWrites { held.mayContinue = true } }
 
     // MARK: Judging
 
@@ -154,48 +145,28 @@ struct PrefixQuotas {
 
     // MARK: Held writes
 
-    /// Holds the request that is being judged.
-    mutating func hold(_ request: Request, _ batch: RequestBatch, for account: QuotaAccount, now: Instant) throws(CallError) {
-        guard held.bytes < EarlyRequests.bytesMax else { throw .grpc(.requestTooManyRequests) }
-        var waiting = WaitingRequest(request, of: batch).alone()
-        waiting.isPostponed = batch.hasWaited || batch.isItsTurn
+    /// The request that is being judged has to wait for this account, at most until `deadline`.
+    mutating func noteHeld(for account: QuotaAccount, until deadline: Instant, now: Instant) {
         if account.dependsOnReserved { account.hasWaiters = true }
-        keep((waiting, account, deadlineOfRetry ?? now + timeout), now: now)
+        noteKept(for: account, until: deadline, now: now)
     }
 
-    private mutating func keep(_ write: Held.Write, now: Instant) {
-        held.writes.append(write)
-        held.bytes += write.request.block.count + EarlyRequests.overheadBytes
-        let look = write.account.awaitsCount(now: now) ? min(write.deadline, write.account.countAwaitedUntil) : write.deadline
+    /// A held write goes on waiting without being judged again.
+    mutating func noteKept(for account: QuotaAccount, until deadline: Instant, now: Instant) {
+        let look = account.awaitsCount(now: now) ? min(deadline, account.countAwaitedUntil) : deadline
         assert(look > now, "otherwise one turn would follow the other without end")
-        held.nextLook = min(look, held.nextLook)
+        (held.hasWrites, held.nextLook) = (true, min(look, held.nextLook))
     }
 
-    /// Part of every turn. True: `nextRetry` has to be called until it returns nil.
+    /// Part of every turn. True: each held write has to be failed, kept or judged again.
     mutating func takeTurn(_ store: borrowing Store, _ proposals: borrowing ProposalQueue, now: Instant, warnings: inout [String]) -> Bool {
-        assert(retries.isEmpty && deadlineOfRetry == nil && demands.demanded.isEmpty)
+        assert(demands.demanded.isEmpty)
         ledger.moveWarnings(to: &warnings)
         release(answeredIn: proposals)
         if ledger.isCounting, ledger.continueCounts(in: store, now: now) { wakeHeldWrites() }
         guard held.mayContinue || held.nextLook <= now else { return false }
-        retries = exchange(&held, with: Held()).writes[...]
+        held = Held()
         for account in ledger.table.accounts where account.reserved.keys == 0 { account.hasWaiters = false }
         return true
-    }
-
-    /// The next held write that is to be admitted again. Those that have waited too long are answered. `responses`: by client loop.
-    mutating func nextRetry(now: Instant, _ responses: [ResponseBuilder]) -> WaitingRequest? {
-        while let write = retries.popFirst() {
-            if write.deadline <= now {
-                responses[Int(write.request.loop)].fail(write.request.request.ticket, write.request.request.method, .timeout)
-            } else if write.account.hasWaiters {
-                keep(write, now: now)
-            } else {
-                deadlineOfRetry = write.deadline
-                return write.request
-            }
-        }
-        (retries, deadlineOfRetry) = ([], nil)
-        return nil
     }
 }

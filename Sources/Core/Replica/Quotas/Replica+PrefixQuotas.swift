@@ -39,16 +39,18 @@ extension Replica {
         }
         if let account = verdict.awaited {
             try checkMayPropose()
-            return try quotas.hold(request, batch, for: account, now: now)
+            try wait(for: .prefixQuota, request, batch, account: account)
+            let since: Instant = batch.waits.last == .prefixQuota ? batch.waits.since : now
+            return quotas.noteHeld(for: account, until: since + configuration.requestTimeout, now: now)
         }
         let id = proposals.nextID
         try proposeWrite(message, field: put == nil ? RequestField.txn : RequestField.put, request, batch)
         quotas.reserve(for: id)
     }
 
-    /// False if the request has passed the barrier. A large transaction that has waited for its turn may have done so before.
+    /// False if the request has passed the barrier.
     private mutating func waitsForBarrier(_ request: Request, _ batch: RequestBatch) throws(CallError) -> Bool {
-        guard !batch.hasWaited, !batch.isItsTurn else { return false }
+        guard !batch.waits.contains(.barrier) else { return false }
         try checkMayRead(request.method)
         postpone(request, batch)
         return true
@@ -57,9 +59,16 @@ extension Replica {
     /// Part of every turn.
     mutating func tendQuotas(into effects: inout Effects) {
         guard quotas.takeTurn(state.store, proposals, now: now, warnings: &effects.warnings) else { return }
-        while let request = quotas.nextRetry(now: now, effects.responses) {
-            let responses = effects.responses[Int(request.loop)]
-            admit(request.batch(deliveredBytes: responses.deliveredBytes, queuedBytes: responses.queuedBytes), into: &effects)
+        failOverdue(.prefixQuota, with: .timeout, into: &effects)
+        for _ in 0..<waitingRoom.count(.prefixQuota) {
+            guard let (write, account) = waitingRoom.takeFirst(.prefixQuota) else { break }
+            // An earlier write waits for this account again, so this one would too.
+            if let account, account.hasWaiters {
+                waitingRoom.add((write, account))
+                quotas.noteKept(for: account, until: write.waits.since + configuration.requestTimeout, now: now)
+            } else {
+                admitAgain(write, into: &effects)
+            }
         }
     }
 }

@@ -50,7 +50,7 @@ extension Replica {
                 case .status: statusCall(request, batch, responses)
                 case .defragment, .hash, .hashKV, .snapshot, .peerHashKV:
                     guard !isInstalling else {
-                        snapshots.receiving.deferred.append(WaitingRequest(request, of: batch))
+                        try wait(for: .installation, request, batch)
                         continue
                     }
                     try admitJob(request, batch, into: &effects)
@@ -82,10 +82,11 @@ extension Replica {
                 }
             } catch {
                 if error == .noSpace, waitsForRoom(request, batch) { continue }
-                if error == .earlyToken, !batch.hasWaited, !isLeaderless {
+                let needsBarrier: Bool = error == .earlyToken && !batch.waits.contains(.barrier)
+                if needsBarrier, !isLeaderless {
                     postpone(request, batch)
                 } else {
-                    responses.fail(request.ticket, request.method, error == .earlyToken && !batch.hasWaited ? refusing(request, .noLeader) : error)
+                    responses.fail(request.ticket, request.method, needsBarrier ? refusing(request, .noLeader) : error)
                 }
             }
         }
@@ -132,7 +133,7 @@ extension Replica {
         case .defragment: startJob(.defragment, for: request, batch.loop, into: &effects)
         case .hash: startJob(.hash, for: request, batch.loop, into: &effects)
         // Each needs a list of all rows that do not count, which may be long.
-        case .hashKV where jobs.isHashing, .peerHashKV where jobs.isHashing: jobs.hashesToCome.append(WaitingRequest(request, of: batch).alone())
+        case .hashKV where jobs.isHashing, .peerHashKV where jobs.isHashing: try wait(for: .hashing, request, batch)
         case .hashKV: try hashKV(request, batch, into: &effects)
         case .snapshot: startSnapshot(request, batch.loop, into: &effects)
         default: peerHashKV(request, batch, into: &effects)
@@ -180,7 +181,7 @@ extension Replica {
         if request.ticket & Request.coordinationBit != 0 { abandonedLocks.noteRequest(message, retryAt: now + configuration.electionTimeout) }
         let keys = state.store.keysAtOnce(state.plan, in: message)
         if keys > Self.keysOfShortTxn {
-            if !batch.isItsTurn, waitsForTurn(WaitingRequest(request, of: batch)) { return }
+            if batch.waits.last != .turn, waitsForTurn(WaitingRequest(request, of: batch, for: .turn, now: now)) { return }
             turn.spend(bytes: keys << 10)
         }
         // The estimate may look at many rows. A transaction that its user may not run is refused where it would have its effect.
@@ -202,7 +203,7 @@ extension Replica {
         }
         if let failure = try failureToKeepOutOfLog(request, batch, isPermitted: isPermitted) {
             // Behind a read barrier the failure is a linearizable answer, and needs no entry that upstream etcd would read.
-            guard batch.isAtBarrier else { return postpone(request, batch) }
+            guard batch.waits.last == .barrier else { return postpone(request, batch) }
             throw failure
         }
         if isPermitted {

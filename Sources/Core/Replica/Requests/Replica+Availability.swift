@@ -5,7 +5,7 @@ import Raft
 import Safeguards
 import StateMachine
 
-/// The requests of clients that come before the member has caught up with its cluster, in their order.
+/// Decides about the requests of clients that come before the member has caught up with its cluster.
 struct EarlyRequests {
     /// Until then the member's store may be empty, and lack the users too.
     var hasCaughtUp = false
@@ -14,20 +14,10 @@ struct EarlyRequests {
     fileprivate var ticks: Int = 0
     /// Since when the member has waited for a snapshot, or installed one.
     fileprivate var awaitsSnapshotSince: Instant?
-    var waiting = Queue<(request: WaitingRequest, deadline: Instant)>()
-    var bytes = 0
+    /// Calls that have ended while their requests waited. Those must not open them again.
     fileprivate var dropped: Set<ClientStream> = []
 
-    static let bytesMax = 64 << 20
-    /// What a request takes besides its message.
-    static let overheadBytes = 256
-
     init(logEnd: LogPosition) { self.logEnd = logEnd }
-
-    var nextDeadline: Instant? { waiting.first?.deadline }
-
-    /// The call has ended: its requests must not open it again.
-    mutating func drop(_ ticket: UInt64, loop: UInt8) { if !waiting.isEmpty { dropped.insert(ClientStream(loop: loop, ticket: ticket)) } }
 }
 
 /// When a member serves no clients, or only some of their requests. It says so at once, so that they can ask another member.
@@ -44,12 +34,11 @@ extension Replica {
             if request.method == .status, refusal == .noLeader, hasRunBefore { return true }
             throw refusing(request, refusal)
         }
-        guard early.bytes < EarlyRequests.bytesMax else { throw .grpc(.requestTooManyRequests) }
-        let waiting = WaitingRequest(request, of: batch).alone()
-        early.waiting.append((waiting, now + configuration.requestTimeout))
-        early.bytes += waiting.block.count + EarlyRequests.overheadBytes
+        try wait(for: .catchingUp, request, batch)
         return false
     }
+
+    mutating func dropEarlyRequests(of call: ClientStream) { if waitingRoom.count(.catchingUp) > 0 { early.dropped.insert(call) } }
 
     /// Most members catch up within moments. Nil as long as that may be expected.
     private var earlyRefusal: CallError? {
@@ -105,18 +94,15 @@ extension Replica {
         #endif
         reviewStatus(into: &effects)
         let isDecided: Bool = early.hasCaughtUp || status.isFenced || status == .diverged || earlyRefusal != nil
-        while let (waiting, deadline) = early.waiting.first, isDecided || deadline <= now {
-            _ = early.waiting.popFirst()
-            early.bytes -= waiting.block.count + EarlyRequests.overheadBytes
+        while let waiting = isDecided ? waitingRoom.takeFirst(.catchingUp)?.waiting : takeOverdue(.catchingUp) {
             guard !early.dropped.contains(waiting.call) else { continue }
-            let responses = effects.responses[Int(waiting.loop)]
             if isDecided {
-                admit(waiting.batch(deliveredBytes: responses.deliveredBytes, queuedBytes: responses.queuedBytes), into: &effects)
+                admitAgain(waiting, into: &effects)
             } else {
-                responses.fail(waiting.request.ticket, waiting.request.method, refusing(waiting.request, .notCaughtUp))
+                effects.responses[Int(waiting.loop)].fail(waiting.request.ticket, waiting.request.method, refusing(waiting.request, .notCaughtUp))
             }
         }
-        if early.waiting.isEmpty { early.dropped = [] }
+        if waitingRoom.count(.catchingUp) == 0 { early.dropped = [] }
     }
 
     /// With every tick.

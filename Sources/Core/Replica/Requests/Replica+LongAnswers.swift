@@ -139,10 +139,7 @@ extension Replica {
     private mutating func serveWhole(_ request: WaitingRequest, _ responses: ResponseBuilder, into effects: inout Effects) throws(CallError) {
         switch request.request.method {
         case .v2: answerV2(request, isItsTurn: true, responses)
-        case .txn:
-            var batch = request.batch(deliveredBytes: responses.deliveredBytes, queuedBytes: responses.queuedBytes)
-            batch.isItsTurn = true
-            admit(batch, into: &effects)
+        case .txn: admitAgain(request, into: &effects)
         default: try answer(request, responses)
         }
     }

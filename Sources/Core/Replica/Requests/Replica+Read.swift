@@ -140,12 +140,8 @@ extension Replica {
     }
 
     private mutating func serve(_ read: WaitingRequest, askedAt: Instant, into effects: inout Effects) {
+        guard !read.isPostponed else { return admitAgain(read, into: &effects) }
         let responses = effects.responses[Int(read.loop)]
-        guard !read.isPostponed else {
-            var batch: RequestBatch = read.batch(deliveredBytes: responses.deliveredBytes, queuedBytes: responses.queuedBytes)
-            batch.isAtBarrier = true
-            return admit(batch, into: &effects)
-        }
         do throws(CallError) {
             switch read.request.method {
             case .downgrade: try downgradeBehindBarrier(read, responses)

@@ -130,7 +130,7 @@ extension Replica {
         guard state.auth.isEnabled else {
             // This member may lag behind the one that has answered the login. It would cancel the watch as nobody's a moment later.
             let token = batch.caller(of: request).token
-            if !token.isEmpty, !batch.hasWaited, state.isEarly(token: batch.block.span.subscripted(token)) { throw .earlyToken }
+            if !token.isEmpty, !batch.waits.contains(.barrier), state.isEarly(token: batch.block.span.subscripted(token)) { throw .earlyToken }
             return nil
         }
         let key = create.key.isEmpty ? [0] : create.key
@@ -144,7 +144,7 @@ extension Replica {
             try state.checkRead(state.auth.access(user), Bytes(key).span, Bytes(end).span)
             return nil
         } catch {
-            if error == .earlyToken, !batch.hasWaited { throw error }
+            if error == .earlyToken, !batch.waits.contains(.barrier) { throw error }
             return error.cancelReason
         }
     }

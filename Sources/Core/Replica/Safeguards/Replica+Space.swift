@@ -12,7 +12,7 @@ extension Replica {
     /// With every tick.
     mutating func tendSpace(into effects: inout Effects) {
         guard !isInstalling, !isWithoutDatabase else { return }
-        let awaitsRoom: Bool = state.alarms.isRaised(Alarms.noSpace) || space.hasWaitingWrites
+        let awaitsRoom: Bool = state.alarms.isRaised(Alarms.noSpace) || waitingRoom.count(.space) > 0
         // A long compaction makes room before it ends.
         if awaitsRoom, state.store.isCompacting { state.store.backend.renew() }
         let endsRollback: Bool = rollback.isEndedByDefragmentation(of: state.store.backend.sizeInUseBytes)
@@ -35,23 +35,21 @@ extension Replica {
     /// For a write that was refused for lack of space. True: it is admitted again after a compaction.
     mutating func waitsForRoom(_ request: Request, _ batch: RequestBatch) -> Bool {
         guard space.mayWaitForRoom(state, now: now) else { return false }
-        var waiting: WaitingRequest = WaitingRequest(request, of: batch).alone()
-        waiting.isPostponed = batch.hasWaited || batch.isItsTurn
-        return space.hold(waiting, bytes: waiting.block.count + EarlyRequests.overheadBytes, now: now)
+        return (try? wait(for: .space, request, batch)) != nil
     }
 
     /// Part of every turn.
     mutating func admitWritesWithoutRoom(into effects: inout Effects) {
-        guard space.hasWaitingWrites else { return }
-        for write in space.takeExpiredWrites(now: now) {
-            effects.responses[Int(write.loop)].fail(write.request.ticket, write.request.method, .timeout)
+        guard waitingRoom.count(.space) > 0 else { return }
+        failOverdue(.space, with: .timeout, into: &effects)
+        guard space.mayRetryWrites(state, now: now) else { return }
+        for _ in 0..<waitingRoom.count(.space) {
+            guard let write = waitingRoom.takeFirst(.space)?.waiting else { break }
+            space.retriedSince = write.waits.since
+            admitAgain(write, into: &effects)
         }
-        guard space.beginRetries(state, now: now) else { return }
-        while let write = space.nextRetry() {
-            let responses = effects.responses[Int(write.loop)]
-            admit(write.batch(deliveredBytes: responses.deliveredBytes, queuedBytes: responses.queuedBytes), into: &effects)
-        }
-        if space.hasWaitingWrites, isCurrent, let revision = space.takeCompaction(state, now: now) { proposeCompaction(to: revision) }
+        space.retriedSince = nil
+        if waitingRoom.count(.space) > 0, isCurrent, let revision = space.takeCompaction(state, now: now) { proposeCompaction(to: revision) }
     }
 
     mutating func proposeAlarms() {

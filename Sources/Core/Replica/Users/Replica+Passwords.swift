@@ -104,7 +104,7 @@ extension Replica {
         let waiting = WaitingRequest(request, of: batch)
         // As in etcd, no login succeeds with an empty password that was set by a change.
         guard !message.password.isEmpty else { return try propose([], for: waiting) }
-        guard batch.isAtBarrier else {
+        guard batch.waits.last == .barrier else {
             try checkMayPropose()
             return postpone(request, batch)
         }

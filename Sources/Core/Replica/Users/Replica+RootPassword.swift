@@ -97,6 +97,6 @@ extension AuthStore {
         default: if isAnonymous { throw .grpc(.userEmpty) }
         }
         // This member may only lag behind the one that has answered the login.
-        guard isEnabled else { throw batch.hasWaited ? .authenticationPending : .earlyToken }
+        guard isEnabled else { throw batch.waits.contains(.barrier) ? .authenticationPending : .earlyToken }
     }
 }

@@ -30,9 +30,7 @@ extension Replica {
     /// Another member has answered the login already, and this one has not applied it yet. A barrier that is requested now is reached
     /// after the login: its entry was committed before the client had the token.
     mutating func postpone(_ request: Request, _ batch: RequestBatch) {
-        var waiting = WaitingRequest(request, of: batch)
-        waiting.isPostponed = true
-        reads.add(waiting)
+        reads.add(WaitingRequest(request, of: batch, for: .barrier, now: now))
     }
 
     /// Calls that need a user, or an administrator, whatever keys they are about: as in etcd 3.7, and with `ClusterRight`.

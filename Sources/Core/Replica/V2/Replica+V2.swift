@@ -44,7 +44,7 @@ extension Replica {
             return refuseV2(request.ticket, V2Error(.invalidField, "the method is none of GET, HEAD, PUT, POST and DELETE"), responses)
         }
         try checkMayPropose()
-        guard isClearedForV2(request, batch, into: &effects) else { return }
+        guard try isClearedForV2(request, batch, into: &effects) else { return }
         if let obstacle = v2Obstacle { return refuseV2(request.ticket, obstacle, responses) }
         // A Go member that joins later would end at this entry.
         if !configuration.isV2Open, let version = state.membership.version, version >= Version(3, 7) {

@@ -40,7 +40,7 @@ extension Replica {
         case .hashed(let hash): responses.answer(ticket, text: String(decoding: hash, as: UTF8.self))
         case .matches:
             guard job.deadline > now else { throw .timeout }
-            let batch = job.request.batch(deliveredBytes: responses.deliveredBytes, queuedBytes: responses.queuedBytes)
+            let batch = job.request.batch(responses)
             try serveV2(batch.requests[0], batch, responses, provedAt: job.authRevision, into: &effects)
         case .differs: refuseV2(ticket, V2Error(.unauthorized, V2Store.refusalV2), responses)
         case .failed(let text): throw .other(text)

@@ -26,8 +26,6 @@ struct V2Clearance {
     private(set) var answers: [MemberID: Bool] = [:]
     /// The last term in which this member, as leader, has asked all others.
     var askedAsLeader = Term.zero
-    /// Writes that wait for the answers.
-    var waiting: [WaitingRequest] = []
 
     static let lifetime = Interval.seconds(30)
 
@@ -39,7 +37,7 @@ struct V2Clearance {
 
 extension Replica {
     /// False if the request has to wait. It is admitted again then.
-    mutating func isClearedForV2(_ request: Request, _ batch: RequestBatch, into effects: inout Effects) -> Bool {
+    mutating func isClearedForV2(_ request: Request, _ batch: RequestBatch, into effects: inout Effects) throws(CallError) -> Bool {
         let others = state.membership.members.keys.filter { $0 != configuration.memberID }.ordered()
         guard !others.isEmpty else { return true }
         // A silent member may have started since the last round.
@@ -50,7 +48,7 @@ extension Replica {
             for member in others { monitors.calls.ask(member, .peerVersion, for: .v2(round: monitors.v2.nextNumber), into: &effects) }
             monitors.v2.nextNumber += 1
         }
-        if !isKnown { monitors.v2.waiting.append(WaitingRequest(request, of: batch)) }
+        if !isKnown { try wait(for: .v2Clearance, request, batch) }
         return isKnown
     }
 
@@ -88,11 +86,6 @@ extension Replica {
         guard monitors.v2.round?.waitingFor.isEmpty == true else { return }
         monitors.v2.round = nil
         monitors.v2.asked = (state.membershipVersion, now)
-        let waiting = monitors.v2.waiting
-        monitors.v2.waiting = []
-        for request in waiting {
-            let responses = effects.responses[Int(request.loop)]
-            admit(request.batch(deliveredBytes: responses.deliveredBytes, queuedBytes: responses.queuedBytes), into: &effects)
-        }
+        endWaits(for: .v2Clearance, into: &effects)
     }
 }

@@ -17,25 +17,21 @@ package struct SpaceWork: Equatable {
 
 /// Decides what a member does by itself so that space does not stay short: it compacts, shrinks its file, holds writes back, and raises or ends
 /// alarms. `Replica+Space.swift` carries that out. Replica's thread.
-///
-/// `Write` is a client's request, which this type only keeps while the request waits for room.
-package struct SpaceTracking<Write> {
+package struct SpaceTracking {
     /// `takeProposals` has something to return.
     package private(set) var hasProposals: Bool = false
-    package private(set) var hasWaitingWrites: Bool = false
+    /// While a write is admitted again: since when it has waited for room.
+    package var retriedSince: Instant?
     private var alarms: SpaceAlarms { didSet { hasProposals = !alarms.proposals.due.isEmpty } }
-    private var writes: WritesWithoutRoom<Write> { didSet { hasWaitingWrites = !writes.isEmpty } }
     private var early = EarlyCompaction()
     private var claims = ClaimRate()
     private var shrinking = AutoDefragmenter()
     private var report = SpaceReport()
     private let configuration: SpaceConfiguration
 
-    /// `waitingBytesMax`: the memory for writes that wait for room.
-    package init(_ configuration: SpaceConfiguration, waitingBytesMax: Int) {
+    package init(_ configuration: SpaceConfiguration) {
         self.configuration = configuration
         alarms = SpaceAlarms(configuration)
-        writes = WritesWithoutRoom(bytesMax: waitingBytesMax)
     }
 
     /// `isCurrent`: the member has caught up with its leader. `mayDefragment`: no job, disk or checkpoint stands against a defragmentation.
@@ -95,28 +91,17 @@ package struct SpaceTracking<Write> {
     package func mayWaitForRoom(_ state: borrowing ReplicatedState, now: Instant) -> Bool {
         let facts = SpaceFacts(state, now: now)
         guard facts.alarms.isEmpty, facts.mayGainRoom else { return false }
-        guard let since = writes.retriedSince, let proposedAt = early.proposedAt, proposedAt >= since, !isCompacting(facts, now: now) else {
+        guard let since = retriedSince, let proposedAt = early.proposedAt, proposedAt >= since, !isCompacting(facts, now: now) else {
             return true
         }
         return facts.use.fitsQuota(alarms.roomToDisarm(quota: facts.use.quotaBytes) - Int64(clamping: facts.putBytes - early.putBytesBefore))
     }
 
-    /// Keeps a write that `check` has refused, and that `mayWaitForRoom`. False if too many wait.
-    package mutating func hold(_ write: Write, bytes: Int, now: Instant) -> Bool { writes.add(write, bytes: bytes, now: now) }
-
-    /// Removes the writes that have waited for a request timeout.
-    package mutating func takeExpiredWrites(now: Instant) -> [Write] { writes.take(since: now - configuration.requestTimeout) }
-
-    /// True: the compaction is over or has made room, and `nextRetry` has to be called until it returns nil.
-    package mutating func beginRetries(_ state: borrowing ReplicatedState, now: Instant) -> Bool {
+    /// Whether the compaction is over or has made room, so that the writes that wait for it are to be admitted again.
+    package func mayRetryWrites(_ state: borrowing ReplicatedState, now: Instant) -> Bool {
         let facts = SpaceFacts(state, now: now)
-        guard !isCompacting(facts, now: now) || alarms.hasRoomToDisarm(facts.use) else { return false }
-        writes.beginRetries(now: now)
-        return true
+        return !isCompacting(facts, now: now) || alarms.hasRoomToDisarm(facts.use)
     }
-
-    /// The next write that is to be admitted again. If it has to wait once more, it keeps its deadline.
-    package mutating func nextRetry() -> Write? { writes.nextRetry() }
 
     // MARK: Compaction before refusal
 

@@ -38,6 +38,7 @@ extension Replica {
 
         // Answer waiting clients.
         expireProposals(into: &effects)
+        failOverdue(.keys, with: .notCaughtUp, into: &effects)
         finishReads(into: &effects)
         continueLongAnswers(into: &effects)
 
@@ -89,7 +90,7 @@ extension Replica {
         consider(passwords.nextDeadline)
         consider(raft.hasEntriesToApply ? now : nil)
         consider(sites.nextDeadline)
-        consider(quotas.nextDeadline(now: now))
+        consider(isInstalling ? deadlineOfWaits(for: .keys) : quotas.nextDeadline(now: now))
         consider(deadlineOfWaits(for: .catchingUp))
         consider(raft.isLeader ? leaseLeadership.nextDeadline(now: now) : nil)
         consider(raft.isLeader ? leaseLeadership.expiryDeadline(of: state.lessor) : nil)
@@ -97,12 +98,12 @@ extension Replica {
         consider(monitors.nextDeadline(after: now))
         consider(proposals.nextDeadline)
         consider(reads.nextDeadline)
-        consider(longAnswers.hasWork && !isBacklogged ? now : nil)
+        consider(longAnswers.hasWork && !isBacklogged && !isInstalling ? now : nil)
         consider(proposals.hasUnproposed || space.hasProposals ? now : nil)
         consider(leaseCalls.nextDeadline)
         consider(leadership.nextDeadline)
         consider(state.store.needsCompactionTurn && !isInstalling && !isCompactionHeld ? now : nil)
-        consider(watches.hasWork && !isBacklogged ? now : watches.nextDeadline)
+        consider(watches.hasWork && !isBacklogged && !isInstalling ? now : watches.nextDeadline)
         consider(awaitsNextCommit ? nextCommit : nil)
         consider(commitNews.deadline)
         return next

@@ -282,7 +282,7 @@ package struct Replica: ~Copyable {
         case .passwordDone(let id, let result): passwordDone(id, result, into: &effects)
         case .read(let work):
             switch work.task {
-            case .answer(_, let call): if let answer = longAnswers.resume(call) { _ = continueLongAnswer(answer, hasRead: true, into: &effects) }
+            case .answer(_, let call): jobReturned(of: call, into: &effects)
             case .history: watches.hub.sliceReturned()
             case .leaseKeys(let listing): leaseCalls.finish(listing, effects.responses)
             }

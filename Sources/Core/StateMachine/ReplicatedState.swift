@@ -222,6 +222,12 @@ package struct ReplicatedState: ~Copyable {
         setHeldAlarms(heldAlarms)
     }
 
+    /// Frees the keys and the leases, so that those of the state that replaces this one have room.
+    package mutating func unloadKeys() {
+        store.unloadKeys()
+        lessor = Lessor(minimumTTL: configuration.minimumLeaseTTL, checkpointInterval: configuration.leaseCheckpointInterval)
+    }
+
     // MARK: - Position in the log
 
     /// Whether the entry's effect was in the database at the start, so that it may change nothing but Raft's configuration.

@@ -72,6 +72,8 @@ package final class InstallJob {
     ) throws(BackendError) {
         self.loader = loader
         self.directory = directory
+        // The replica has freed its keys, which this thread could not use again otherwise.
+        MemoryReturn.now()
         let snapshot = loader.snapshot.record
         let received = ReceivedDatabase.path(in: directory, index: snapshot.index)
         install = try DatabaseInstall(received, of: snapshot, directory: directory, mapBytes: mapBytes)

@@ -3,6 +3,7 @@ import EtcdBase
 import EtcdWire
 import Raft
 import Replica
+import StateMachine
 import Storage
 import Testing
 
@@ -254,7 +255,7 @@ extension TestCluster {
         #expect { try loader.check(.memory(disk)) } throws: { "\($0)".contains("the cluster is at 99.0.0") }
     }
 
-    @Test func `a member serves its old state while the leader's database is being installed`() throws {
+    @Test func `reads wait while the leader's database is being installed, and the member stays alive`() throws {
         let (cluster, leader, laggard) = try clusterWithLaggard()
         laggard.doesJobs = false
         cluster.cutOff = []
@@ -263,11 +264,15 @@ extension TestCluster {
         cluster.advance(.seconds(3))
         let leaderBefore = laggard.status.leader
         #expect(leaderBefore == leader.id)
-        let old = try cluster.call(laggard, .range, range("key", serializable: true), Etcdserverpb.RangeResponse.self)
-        #expect(old != nil && old?.kvs.isEmpty == true)
+        let overdue = cluster.send(laggard, .range, range("key", serializable: true))
+        cluster.advance(.seconds(8))
+        let waiting = cluster.send(laggard, .range, range("key", serializable: true))
+        let probe = cluster.send(laggard, .probeSerializable, Etcdserverpb.StatusRequest())
+        let texts = [overdue, waiting, probe].map { ticket in laggard.answers.first { $0.ticket == ticket }?.text }
+        #expect(texts == [CallError.notCaughtUp.text, nil, ""])
         cluster.doJobs(laggard)
-        let value = try cluster.value("key", at: laggard)
-        #expect(value == "59")
+        let answer = try laggard.answer(waiting, Etcdserverpb.RangeResponse.self)
+        #expect(answer?.kvs.map(\.value) == [Array("59".utf8)])
     }
 
     /// A second snapshot arrived during the installation of the first one, and the member panicked.

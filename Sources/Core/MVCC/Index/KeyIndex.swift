@@ -24,6 +24,8 @@ struct KeyIndex: ~Copyable {
     var unordered: [KeySorter.Item] = []
     /// During a restore: a row has come after a later one of its key.
     var hasUnorderedHistories = false
+    /// It stands in for an index that was freed. A lookup would give a wrong answer.
+    var isUnloaded: Bool = false
 
     init(hashSeed: UInt64) { seed = hashSeed }
 
@@ -48,7 +50,11 @@ struct KeyIndex: ~Copyable {
     @inline(__always) func prefetch(_ hash: UInt64) { table.prefetch(hash) }
     @inline(__always) func prefetchRecord(_ hash: UInt64) { table.prefetchRecord(hash) }
     @inline(__always) func find(_ key: RawSpan, _ hash: UInt64) -> KeyRef? { table.find(key, hash) }
-    @inline(__always) func find(_ key: RawSpan) -> KeyRef? { table.find(key, hash(key)) }
+
+    @inline(__always) func find(_ key: RawSpan) -> KeyRef? {
+        precondition(!isUnloaded)
+        return table.find(key, hash(key))
+    }
 
     /// The revision that a reader at `main` sees.
     @inline(__always)
@@ -167,6 +173,7 @@ struct KeyIndex: ~Copyable {
 
     /// All keys of the range, deleted ones too.
     func walk(_ range: BorrowedKeyRange) -> Walk {
+        precondition(!isUnloaded)
         let start = tree.position(of: range.start)
         switch range.bound {
         case .unbounded: return Walk(position: start, end: tree.end)
@@ -180,6 +187,7 @@ struct KeyIndex: ~Copyable {
 
     /// Keys of the range that are alive now. O(log n).
     func liveCount(_ range: BorrowedKeyRange) -> Int {
+        precondition(!isUnloaded)
         switch range.bound {
         case .single: return find(range.start).map { $0.isAlive ? 1 : 0 } ?? 0
         case .unbounded: return tree.liveTotal - tree.liveCount(before: range.start)

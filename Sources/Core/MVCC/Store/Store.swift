@@ -82,6 +82,12 @@ package struct Store: ~Copyable {
         return gaps
     }
 
+    /// Frees the index of a store that is about to be replaced. No key may be read or written afterwards.
+    package mutating func unloadKeys() {
+        index = KeyIndex(hashSeed: Self.fixedHashSeed)
+        index.isUnloaded = true
+    }
+
     // MARK: lookups for watches
 
     /// Revision of the row that a reader at main revision `main` sees for `key`; nil if the key did not exist then. Requires

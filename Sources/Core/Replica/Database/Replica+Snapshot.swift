@@ -1,3 +1,4 @@
+import Auth
 import Cluster
 import EtcdBase
 import EtcdWire
@@ -72,7 +73,7 @@ struct SnapshotSendingState {
 /// ```
 /// After a crash before the record is written, the member continues with its old log and database. After a later crash, the start finds
 /// a database that is older than the log, and imports the leader's, which is still there. Until the state is replaced, this member
-/// answers from its old state and applies nothing.
+/// applies nothing. It frees its keys before it loads the leader's, so whatever needs keys waits meanwhile.
 struct SnapshotReceivingState {
     struct Arrival {
         var snapshot: RaftSnapshot
@@ -93,6 +94,8 @@ struct SnapshotReceivingState {
     var installedAt: Instant = Instant(nanoseconds: .min)
     /// Set while this member has no state, because its database is lost.
     var replacesLost: LostDatabaseReminder?
+    /// The jobs of long answers that have come back during the installation.
+    var returnedJobs: [ClientStream] = []
 }
 
 // MARK: - Sending
@@ -279,6 +282,17 @@ extension Replica {
         let loader = DatabaseLoader(configuration: settings, snapshot: arrival.snapshot, hashSeed: random.next(), now: now)
         let job = jobs.start(.install(file: arrival.file, index: arrival.snapshot.index, loader), waiter: nil, into: &effects)
         snapshots.receiving.installing = (job, arrival.snapshot)
+        state.unloadKeys()
+    }
+
+    /// Whether the request has to wait during an installation. Reads behind a barrier wait there, and a watch only falls behind.
+    func needsKeys(_ method: RequestMethod) -> Bool {
+        switch method {
+        case .put, .range, .rangeStream, .txn, .deleteRange, .children, .search, .top: true
+        // A user needs permissions for the lease's keys.
+        case .leaseKeepAlive, .leaseTimeToLive: state.auth.isEnabled
+        default: false
+        }
     }
 
     mutating func installationFinished(_ job: UInt64, _ result: JobResult, into effects: inout Effects) {
@@ -307,7 +321,9 @@ extension Replica {
         // A compaction that the leader had not finished is completed here, and answered then.
         if !state.store.needsCompactionTurn { answerCompactions(through: state.store.compactRevision, into: &effects) }
         startInstallation(into: &effects)
+        for call in exchange(&snapshots.receiving.returnedJobs, with: []) { jobReturned(of: call, into: &effects) }
         endWaits(for: .installation, into: &effects)
+        endWaits(for: .keys, into: &effects)
     }
 
     private mutating func replace(by newer: consuming ReplicatedState, _ snapshot: RaftSnapshot) {

@@ -58,6 +58,7 @@ extension Replica {
 
     /// Part of every turn.
     mutating func tendQuotas(into effects: inout Effects) {
+        guard !isInstalling else { return failOverdue(.prefixQuota, with: .timeout, into: &effects) }
         guard quotas.takeTurn(state.store, proposals, now: now, warnings: &effects.warnings) else { return }
         failOverdue(.prefixQuota, with: .timeout, into: &effects)
         for _ in 0..<waitingRoom.count(.prefixQuota) {

@@ -85,7 +85,7 @@ struct AbandonedLocks {
 extension Replica {
     /// With every tick.
     mutating func releaseAbandonedLocks() {
-        guard abandonedLocks.hasOrphans, raft.leader != .zero else { return }
+        guard abandonedLocks.hasOrphans, raft.leader != .zero, !isInstalling else { return }
         let peers: [MemberID] = state.membership.sorted.filter { $0.isStarted && $0.id != configuration.memberID }.map(\.id)
         for deletion in abandonedLocks.takeDeletions(in: state.store, peers: peers, now: now, pause: configuration.requestTimeout) {
             proposeInternally(deletion, field: RequestField.txn, .txn, asRoot: true)

@@ -21,11 +21,10 @@ struct DataRoom {
     }
 
     /// Returns whether there is room.
-    mutating func measure(reservedBytes: @autoclosure () -> Int, _ memory: FreeMemory, retry: Interval, now: Instant) -> Bool {
+    mutating func measure(reservedBytes: Int, _ memory: FreeMemory, retry: Interval, now: Instant) -> Bool {
         allowance = 0
         guard fullUntil <= now else { return false }
-        let reserved: Int = reservedBytes()
-        let room: Int = reserved < Self.smallBytes ? 8 * Self.smallBytes : memory.roomBeside(reserved)
+        let room: Int = reservedBytes < Self.smallBytes ? 8 * Self.smallBytes : memory.roomBeside(reservedBytes)
         // The other members admit writes too. What this one stores for them is seen at its next measurement.
         if room < 0 { fullUntil = now + retry } else { allowance = min(room / 8, 64 * Self.smallBytes) }
         return room >= 0

@@ -19,6 +19,7 @@ extension Replica {
         responses.queuedBytes = batch.queuedBytes
         let (demandsLogin, isRestricted) = (state.demandsLogin, status != .serving)
         let isMereLearner = state.isLearner && !configuration.servesAsLearner
+        let hasKeys: Bool = !isInstalling
         for var request in batch.requests {
             request.separateTracking(in: batch.block.span)
             if responses.audit != nil, request.tracking != .inquire { audit(request, batch, responses) }
@@ -31,6 +32,10 @@ extension Replica {
                 if isMereLearner { try checkLearner(request, batch) }
                 if demandsLogin { try state.auth.checkLogin(of: request, batch) }
                 if state.auth.isEnabled { try checkCaller(of: request, batch) }
+                if !hasKeys, needsKeys(request.method) {
+                    try wait(for: .keys, request, batch)
+                    continue
+                }
                 switch request.method {
                 case .put: try admitPut(request, batch)
                 case .range: try admitRange(request, batch, responses, into: &effects)

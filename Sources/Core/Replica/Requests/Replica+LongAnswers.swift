@@ -82,15 +82,20 @@ extension Replica {
 
     /// A piece of one answer, or several answers that lack only a few rows. More is not done in a turn, since other requests wait meanwhile.
     mutating func continueLongAnswers(into effects: inout Effects) {
-        guard longAnswers.hasWork else { return }
+        guard longAnswers.hasWork, !isInstalling else { return }
         var left = rowsPerPiece
         while left > 0, !isBacklogged, longAnswers.hasWork, let answer = longAnswers.takeNext() {
             left -= continueLongAnswer(answer, hasRead: false, into: &effects)
         }
     }
 
+    mutating func jobReturned(of call: ClientStream, into effects: inout Effects) {
+        guard !isInstalling else { return snapshots.receiving.returnedJobs.append(call) }
+        if let answer = longAnswers.resume(call) { _ = continueLongAnswer(answer, hasRead: true, into: &effects) }
+    }
+
     /// Returns what it has cost, in rows. `hasRead`: its job has come back.
-    mutating func continueLongAnswer(_ answer: LongAnswer, hasRead: Bool, into effects: inout Effects) -> Int {
+    private mutating func continueLongAnswer(_ answer: LongAnswer, hasRead: Bool, into effects: inout Effects) -> Int {
         let responses = effects.responses[Int(answer.call.loop)]
         // Then the job's bytes become the next block as they are.
         if hasRead || answer.heldBytes > configuration.answerPartBytes { responses.beginBlock() }

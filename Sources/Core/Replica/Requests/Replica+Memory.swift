@@ -4,6 +4,7 @@ import Lease
 import MVCC
 import StateMachine
 import Storage
+import StoreV2
 
 /// Refuses requests for which the member has no memory. That happens only before they are proposed: memory never changes what an entry does.
 extension Replica {
@@ -35,12 +36,19 @@ extension Replica {
         try checkMemory(shape.planBytes, advice: "send fewer operations at once")
     }
 
-    /// Nobody can refuse the end of a lease, and a full member has to accept deletions. The memory for both is kept free. Applying pauses
-    /// between entries, so only the lease with the most keys counts.
+    /// What is kept free, because nobody can refuse a lease's end or a leader's database, and a full member has to accept deletions. Applying
+    /// pauses between entries, so only the lease with the most keys counts. The check of a database loads its leases and v2 keys beside the
+    /// present ones, and upstream etcd 3.5 gets the v2 keys as a text.
+    private mutating func reservedBytes() -> Int {
+        let databaseBytes: Int = 200 * state.lessor.count + state.v2.snapshotBytes * (state.isV2TextNeeded ? 3 : 1)
+        return state.store.emptyingBytes + max(state.lessor.endingBytesMax(), databaseBytes)
+    }
+
     mutating func checkRoomForData() throws(CallError) {
-        let memory: FreeMemory = configuration.freeMemory
-        guard dataRoom.measure(reservedBytes: state.store.emptyingBytes + state.lessor.endingBytesMax(), memory, retry: configuration.tick, now: now)
-        else { throw .noMemoryForData(shortage: memory.shortageText) }
+        let (memory, reserved): (FreeMemory, Int) = (configuration.freeMemory, reservedBytes())
+        guard dataRoom.measure(reservedBytes: reserved, memory, retry: configuration.tick, now: now) else {
+            throw .noMemoryForData(shortage: memory.shortageText)
+        }
     }
 
     /// For the transaction in `state.plan`. Kubernetes can still begin a compaction.

@@ -122,10 +122,12 @@ extension Replica {
 
     /// Serves the reads whose barrier is reached, and gives up those that waited too long.
     mutating func finishReads(into effects: inout Effects) {
-        let due = reads.takeDue(applied: state.applied, now: now)
+        // During an installation there are no keys to read.
+        let applied: LogIndex = isInstalling ? .zero : state.applied
+        let due = reads.takeDue(applied: applied, now: now)
         guard !due.isEmpty else { return }
         for barrier in due {
-            let isReached = barrier.isReached(by: state.applied)
+            let isReached = barrier.isReached(by: applied)
             if raisedRevision.isOpen { judgeRaisedRevision(at: barrier.context, isReached: isReached, into: &effects) }
             for read in barrier.reads {
                 if isReached {

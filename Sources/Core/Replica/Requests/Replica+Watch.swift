@@ -196,7 +196,7 @@ extension Replica {
             watches.compactRevision = state.store.compactRevision
             watches.hub.historyCompacted(now)
         }
-        if watches.hub.hasWork, !isBacklogged, let slice = watches.hub.catchUp(store: state.store, into: &watches.outputs) {
+        if watches.hub.hasWork, !isBacklogged, !isInstalling, let slice = watches.hub.catchUp(store: state.store, into: &watches.outputs) {
             effects.reads.append(ReadWork(task: .history(slice)))
         }
         if let revision = watches.hub.oversizedRevision.take() {

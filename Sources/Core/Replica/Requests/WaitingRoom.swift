@@ -6,6 +6,8 @@ enum WaitReason: Int8, CaseIterable, Sendable {
     case catchingUp
     /// A job of the background thread needs the leader's database, which is being installed.
     case installation
+    /// The keys of that database are being loaded.
+    case keys
     /// The hash of another revision is being computed.
     case hashing
     /// The other members have yet to say whether they can take v2 writes.

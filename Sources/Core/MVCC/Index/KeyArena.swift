@@ -3,11 +3,12 @@ import CEtcdSystem
 /// Memory for key records and their histories: blocks of any size, without a header.
 ///
 /// Small blocks (≤ 1024 bytes, in steps of 8) are cut from chunks and, once freed, kept in a list per size; larger ones come
-/// from malloc. Chunks are freed only with the whole arena: memory of deleted keys is reused for new ones. The owner of a block
+/// from malloc. Memory of deleted keys is reused for new ones, and `releaseFreeChunks` returns what is wholly unused. The owner of a block
 /// knows its size and has to release it with the same size.
 @safe
 struct KeyArena: ~Copyable {
-    private var chunks: [UInt] = []
+    /// Each has the addresses that were cut from it, or can still be.
+    private var chunks: [Range<UInt>] = []
     /// Of the newest chunk: first unused byte, and how many follow.
     private var next: UnsafeMutableRawPointer?
     private var left = 0
@@ -16,6 +17,9 @@ struct KeyArena: ~Copyable {
 
     /// Of the blocks in those lists.
     private(set) var freeBytes: Int = 0
+    /// The least of that since the last sweep.
+    private var freeBytesKept: Int = 0
+    private var sweep: ChunkSweep?
 
     static let smallBytesMax = 1024
     private static let classes = smallBytesMax / 8 + 1
@@ -34,7 +38,7 @@ struct KeyArena: ~Copyable {
     }
 
     deinit {
-        for chunk in chunks { unsafe free(UnsafeMutableRawPointer(bitPattern: chunk)) }
+        for chunk in chunks { unsafe free(UnsafeMutableRawPointer(bitPattern: chunk.lowerBound)) }
         unsafe freeBlocks.deallocate()
     }
 
@@ -84,6 +88,28 @@ struct KeyArena: ~Copyable {
         if (bytes + 7) & ~7 > smallBytesMax { unsafe free(block) }
     }
 
+    /// Frees the chunks in which no block is in use, once a further quarter of the arena is free. Visits up to `budget` blocks, and returns false
+    /// if it has to be called again.
+    mutating func releaseFreeChunks(budget: Int) -> Bool {
+        if sweep == nil {
+            freeBytesKept = min(freeBytesKept, freeBytes)
+            guard freeBytes - freeBytesKept >= max(1 << 20, chunks.reduce(0) { $0 + $1.count } / 4) else { return true }
+            // Blocks are still cut from the last chunk.
+            sweep = ChunkSweep(chunks: Array(chunks.dropLast()), lists: (0..<Self.classes).map { unsafe UInt(bitPattern: freeBlocks[$0]) })
+            unsafe freeBlocks.update(repeating: nil, count: Self.classes)
+            freeBytes = 0
+        }
+        guard var running = sweep.take() else { return true }
+        guard let unused = unsafe running.advance(budget: budget, keep: { unsafe release($0, $1) }) else {
+            sweep = running
+            return false
+        }
+        chunks.removeAll { unused.contains($0.lowerBound) }
+        for start in unused { unsafe free(UnsafeMutableRawPointer(bitPattern: start)) }
+        freeBytesKept = freeBytes
+        return true
+    }
+
     /// Chunks grow with the arena, so that a small store stays small and a large one has few chunks.
     private mutating func addChunk() {
         let isHuge = isRestoring && chunks.count >= 32
@@ -94,7 +120,8 @@ struct KeyArena: ~Copyable {
             return unsafe chunk
         }
         let chunk = unsafe prepared?.take() ?? allocate()
-        chunks.append(UInt(bitPattern: chunk))
+        if let full = chunks.popLast() { chunks.append(full.dropLast(left)) }
+        chunks.append(UInt(bitPattern: chunk)..<UInt(bitPattern: chunk) + UInt(bytes))
         // A prepared chunk takes its memory also where it stays unused. In a small index that would be a large part.
         if isRestoring, chunks.count >= 36 { prepared = unsafe PreparedChunk(allocate(), bytes: bytes) }
         unsafe next = chunk

@@ -29,7 +29,8 @@ extension KeyIndex {
         guard walk.read == walk.end else { return false }
         dirty.removeSubrange(walk.write..<walk.end)
         (walk.read, walk.write, walk.end) = (0, 0, 0)
-        return findKept(&walk, budget: left)
+        if dirty.capacity > 8 * keyCount + 1024 { dirty = dirty.map(\.self) }
+        return arena.releaseFreeChunks(budget: budget) && findKept(&walk, budget: left)
     }
 
     /// To drop so many revisions takes about as long as to visit a record.

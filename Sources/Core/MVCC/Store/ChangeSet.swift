@@ -10,13 +10,14 @@ package struct ChangeSet: ~Copyable {
 
     package struct Change {
         package var revision: Revision
-        package var isDelete: Bool
         /// The row's KeyValue in `bytes`.
         package var kv: ByteRange
         /// The key in `bytes`.
         package var key: ByteRange
         /// The live row that this change replaced, if there was one.
         package var previous: Revision?
+        /// Here it takes no room of its own.
+        package var isDelete: Bool
         package var oldLease: LeaseID
         package var newLease: LeaseID
 

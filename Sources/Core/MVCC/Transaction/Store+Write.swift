@@ -61,9 +61,7 @@ extension Store {
             try deleteUncounted(ref, &transaction, &changes)
             return index.countDeleted(1, beside: ref)
         }
-        // An array that doubles its size needs the memory of both sizes.
-        if deleted > changes.changes.count { changes.changes.reserveCapacity(changes.changes.count + deleted) }
-        backend.reserve(rows: deleted)
+        reserve(deletions: deleted, &changes)
         // Deletions only mark records, so that positions in the index stay valid.
         var walk = index.walk(range)
         if request.prevKv { try appendReplaced(range, walk, &transaction, into: &out) }
@@ -113,12 +111,19 @@ extension Store {
     /// Deletes the keys of a lease that has ended, in the given order and as one transaction.
     package mutating func delete(keys: [Bytes], changes: inout ChangeSet) throws(StoreError) {
         var transaction = Transaction(after: currentRevision, .none)
+        reserve(deletions: keys.count, &changes)
         for key in keys {
             guard let ref = index.find(key.span), ref.isAlive else { continue }
             try deleteUncounted(ref, &transaction, &changes)
             index.countDeleted(1, beside: ref)
         }
         finish(transaction)
+    }
+
+    /// An array that doubles its size needs the memory of both sizes.
+    private mutating func reserve(deletions: Int, _ changes: inout ChangeSet) {
+        if deletions > changes.changes.count { changes.changes.reserveCapacity(changes.changes.count + deletions) }
+        backend.reserve(rows: deletions)
     }
 
     /// The caller has to count the deletion in the index.

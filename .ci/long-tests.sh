@@ -26,6 +26,7 @@ PYTHONPATH=Tests/Support:Tests/BadDayTests $python -m badday --minutes "${MINUTE
 MUTATIONS=${MUTATIONS:-2000} make test-swift
 SIM_SEEDS=1999 .ci/sim.sh test
 make sim-bugs
+MEMORY_LIMITS="64 128 512" STEPS=${STEPS:-100} $pytest Tests/ProcessTests/Cluster/test_full_memory.py
 LARGE_VALUES=1000 $pytest Tests/ProcessTests/Member/test_long_ranges.py
 Sources/Scripts/setup.sh docker golang-etcd-server-dev
 ALL_WAYS=1 $pytest Tests/ProcessTests/Deployment/test_docker_stories.py Tests/ProcessTests/Deployment/test_docker.py -k "stories or last_copy"

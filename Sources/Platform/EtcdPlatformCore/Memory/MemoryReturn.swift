@@ -49,7 +49,7 @@ package final class MemoryReturn: TimerHandler {
         let isBusy = seconds - busySeconds > Self.busyShare * Self.interval.seconds
         busySeconds = seconds
         SpareBlocks.freeUnused(all: !isBusy)
-        let bytes = ProcessMetrics.privateBytes()
+        let bytes = PrivateMemory.bytes()
         if isTrimming { settledBytes = bytes }
         isTrimming = false
         // Also when much less is in use than before: what was freed may lie between blocks that stay.

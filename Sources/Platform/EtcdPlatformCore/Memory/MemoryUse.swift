@@ -17,7 +17,7 @@ package struct MemoryUse: Sendable {
 
     /// Costs three system calls, and about five more in a control group. Returns nil without /proc.
     package static func ofProcess() -> MemoryUse? {
-        let privateBytes: Int = ProcessMetrics.privateBytes()
+        let privateBytes: Int = PrivateMemory.bytes()
         guard privateBytes > 0 else { return nil }
         let socketBytes: Int = socketAccount?.bytes(ControlGroup.ofProcess) ?? 0
         return MemoryUse(totalBytes: privateBytes + ClientSockets.count * bytesPerSocket + socketBytes, socketBytes: socketBytes)

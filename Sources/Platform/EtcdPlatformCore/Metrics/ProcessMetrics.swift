@@ -56,16 +56,10 @@ package enum ProcessMetrics {
         }
     }
 
-    /// Resident memory without pages of files.
-    static func privateBytes() -> Int {
-        let pages = memoryPages()
-        return Int((pages[1] - pages[2]) * pageBytes)
-    }
-
     private static var pageBytes: Double { Double(sysconf(Int32(_SC_PAGESIZE))) }
 
     /// The first fields of /proc/self/statm: 0 all, 1 resident, 2 resident pages of files.
-    private static func memoryPages() -> [Double] {
+    static func memoryPages() -> [Double] {
         let fields = text("/proc/self/statm", bytesMax: 128).split(separator: " ")
         return (0..<3).map { fields.count > $0 ? Double(fields[$0]) ?? 0 : 0 }
     }

@@ -4,7 +4,7 @@ import Testing
 @Suite struct SocketAccountTests {
     private func socketBytes(own: String, _ files: [String: String]) -> Int? {
         let group = ControlGroup { $0 == "/proc/self/cgroup" ? own : files[String($0.dropFirst("/sys/fs/cgroup/".count))] }
-        return group.socketAccount?.bytes(group)
+        return group.memory(in: group.memoryDirectories).flatMap { group.socketAccount(limitFile: $0.file) }?.bytes(group)
     }
 
     @Test func `version 2 charges the socket buffers to the group that has the limit`() {

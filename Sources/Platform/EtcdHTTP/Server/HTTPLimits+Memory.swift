@@ -7,8 +7,8 @@ extension HTTPLimits {
         let messageBytes: Int = max(messageBytesMax, bodyBytesMax)
         budget = MemoryBudget(memory, messageBytes: messageBytes)
         spareConnections = 16
+        self.memory = memory
         guard !memory.isAmple else { return }
-        scarceMemory = memory
         connectionAnswerBytesMax = memory.bound(connectionAnswerBytesMax, part: 4, atLeast: 4 * messageBytes)
         connectionOutputBytesMax = memory.bound(connectionOutputBytesMax, part: 16)
         connectionServedBytesMax = memory.bound(connectionServedBytesMax, part: 256)
@@ -30,7 +30,7 @@ extension HTTPLimits {
         limits.receiveBufferBytesMax = memory.bound(16 << 20, part: 64, atLeast: 4 << 20)
         limits.outputBytesMax = memory.bound(64 << 20, part: 32, atLeast: 8 << 20)
         limits.keptBytesMax = limits.receiveBufferBytesMax
-        limits.scarceMemory = memory.isAmple ? nil : memory
+        limits.memory = memory
         return limits
     }
 

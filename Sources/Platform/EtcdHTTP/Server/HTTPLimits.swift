@@ -111,8 +111,10 @@ package struct HTTPLimits: Sendable {
 
     /// Nil: only the fixed bounds apply, as at the listeners for peers and for metrics.
     package var budget: MemoryBudget?
-    /// Nil: it is ample, and the buffers of a connection have their full size (`fit`).
-    package internal(set) var scarceMemory: MemoryLimit?
+    /// The limit to which these limits were fitted (`fit`).
+    var memory: MemoryLimit?
+    /// Nil: it is ample at present, and the sockets of new connections have buffers of their full size.
+    package var scarceMemory: MemoryLimit? { memory?.isAmple == false ? memory : nil }
     /// While memory is short, a client is stalled if it moves less than a twentieth of what it holds in this time (`TransferPace`).
     package var shortagePatience = Interval.seconds(3)
     /// A stream keeps a buffer of this size for its next request.

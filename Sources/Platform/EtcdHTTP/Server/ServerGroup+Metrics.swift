@@ -33,14 +33,12 @@ extension ServerGroup {
         for supply in SharedSupply.allCases {
             let labels = [(name: "listener", value: listener), (name: "supply", value: supply.name)]
             registry.sampled("etcd_swift_supply_used", help: Self.usedHelp, labels: labels) { [self] in Double(used(supply)) }
-            registry.gauge(
-                "etcd_swift_supply_bound", help: Self.boundHelp, labels: labels
-            ).set(Double(limits.guaranteed(of: supply)))
+            registry.sampled("etcd_swift_supply_bound", help: Self.boundHelp, labels: labels) { Double(limits.guaranteed(of: supply)) }
         }
         if let budget = limits.budget {
             let labels: [(name: String, value: String)] = [("listener", listener), ("supply", "memory")]
             registry.sampled("etcd_swift_supply_used", help: Self.usedHelp, labels: labels) { Double(budget.measure()?.totalBytes ?? 0) }
-            registry.gauge("etcd_swift_supply_bound", help: Self.boundHelp, labels: labels).set(Double(budget.disconnectionBytes))
+            registry.sampled("etcd_swift_supply_bound", help: Self.boundHelp, labels: labels) { Double(budget.disconnectionBytes) }
         }
         for (reason, count) in turnedAway.all {
             registry.sampled(

@@ -11,23 +11,31 @@ package struct ControlGroup {
 
     static var ofProcess: ControlGroup { ControlGroup(read: Files.systemText) }
 
+    /// Finding them reads the table of mounts, which can be long.
+    package var memoryDirectories: [String] { directories(of: "memory") }
+
     /// The lowest limit, and the file that has it. Above `memory.high` a process is not ended, but slowed down until it is of no use.
-    var memory: (bytes: Int, file: String)? {
+    package func memory(in directories: [String]) -> (bytes: Int, file: String)? {
         var limits: [(bytes: Int, file: String)] = []
-        for directory in directories(of: "memory") {
+        for directory in directories {
             for name in ["memory.max", "memory.high", "memory.limit_in_bytes"] {
                 if let bytes = number(in: "\(directory)/\(name)") { limits.append((bytes, "\(directory)/\(name)")) }
             }
-            // Version 1 also tells the limit of ancestors that a container cannot see.
-            let statistics = "\(directory)/memory.stat"
+        }
+        // Version 1 also reports the limit of ancestors that a container cannot see. The kernel adds up all descendants for that file, so it is read
+        // only in the innermost group, and never in the root. Only the root has a `release_agent`.
+        let suffix: String = "/memory.limit_in_bytes"
+        if let directory = limits.first(where: { $0.file.hasSuffix(suffix) })?.file.dropLast(suffix.count), read("\(directory)/release_agent") == nil
+        {
+            let statistics: String = "\(directory)/memory.stat"
             if let bytes = statistic("hierarchical_memory_limit", in: statistics), bytes > 0 { limits.append((bytes, statistics)) }
         }
         return limits.min { $0.bytes < $1.bytes }
     }
 
     /// Nil unless socket buffers count against a limit. Version 2 always charges them. Version 1 does so only if they have a limit of their own.
-    package var socketAccount: SocketAccount? {
-        guard let limitFile = memory?.file, let slash = limitFile.lastIndex(of: "/") else { return nil }
+    package func socketAccount(limitFile: String) -> SocketAccount? {
+        guard let slash = limitFile.lastIndex(of: "/") else { return nil }
         let directory: Substring = limitFile[..<slash]
         if statistic("sock", in: "\(directory)/memory.stat") != nil { return .statistics(file: "\(directory)/memory.stat") }
         let isLimited: Bool = number(in: "\(directory)/memory.kmem.tcp.limit_in_bytes").map { $0 < 1 << 60 } ?? false

@@ -2,20 +2,22 @@ import EtcdBase
 
 /// The thresholds at which a service slows its clients down, disconnects them, and rejects writes (docs/reference/resources.md).
 ///
-/// They apply to the memory that the whole process really uses, so that it does not matter which kind of load takes it.
+/// They apply to the memory that the whole process really uses, so that it does not matter which kind of load takes it. All of them
+/// follow `limit` when it changes.
 package struct MemoryBudget: Sendable {
     package let limit: MemoryLimit
-    /// Clients may always hold this much, even if the keys take the rest of the memory.
-    package let guaranteedBytes: Int
+    private let messageBytes: Int
     /// Returns nil if the system does not report the use. Tests replace it.
     package var measure: @Sendable () -> MemoryUse? = { MemoryUse.ofProcess() }
 
     /// `messageBytes` is the size of the largest request. Several of them always fit.
     package init(_ limit: MemoryLimit, messageBytes: Int = 0) {
         self.limit = limit
-        guaranteedBytes = max(limit.bytes / 8, 4 * messageBytes)
+        self.messageBytes = messageBytes
     }
 
+    /// Clients may always hold this much, even if the keys take the rest of the memory.
+    package var guaranteedBytes: Int { max(limit.bytes / 8, 4 * messageBytes) }
     /// Above this, large requests and responses wait, and stalled clients are disconnected.
     package var backpressureBytes: Int { limit.bytes / 2 }
     /// Above this, the clients that hold the most are disconnected, and a new connection needs the place of another one. The rest of the memory

@@ -3,24 +3,22 @@ import Glibc
 
 /// How much memory the process may use. Each layer fits its bounds to it (docs/reference/resources.md).
 package struct MemoryLimit: Sendable {
-    package let bytes: Int
+    /// Nil: the limit is the current one of this process.
+    private let fixedBytes: Int?
+    private let fixedSource: String?
+
+    package var bytes: Int { fixedBytes ?? CurrentLimit.bytes }
     /// For the log: the file or the setting that has this number.
-    package let source: String
+    package var source: String { fixedSource ?? CurrentLimit.source }
 
-    package init(bytes: Int, source: String = "") {
-        self.bytes = bytes
-        self.source = source
-    }
+    package init(bytes: Int, source: String = "") { (fixedBytes, fixedSource) = (bytes, source) }
 
-    /// The lowest of all limits, as they were when this was first asked.
+    private init() { (fixedBytes, fixedSource) = (nil, nil) }
+
+    /// The lowest of all limits. This value and its copies follow the limit when it changes (`CurrentLimit`).
     package static let ofProcess: MemoryLimit = {
-        let pages = sysconf(Int32(_SC_PHYS_PAGES))
-        var limits = [MemoryLimit(bytes: pages > 0 ? pages * Int(getpagesize()) : .max, source: "the machine's memory")]
-        if let (bytes, file) = ControlGroup.ofProcess.memory { limits.append(MemoryLimit(bytes: bytes, source: file)) }
-        if let bytes = resourceLimit(RLIMIT_DATA.rawValue) { limits.append(MemoryLimit(bytes: bytes, source: "ulimit -d")) }
-        // The other half is for the database's map, stacks and code.
-        if let bytes = addressSpace { limits.append(MemoryLimit(bytes: bytes / 2, source: "half of ulimit -v")) }
-        return limits.min { $0.bytes < $1.bytes } ?? limits[0]
+        CurrentLimit.refresh()
+        return MemoryLimit()
     }()
 
     /// All bounds fit together as they are written down.
@@ -40,7 +38,7 @@ package struct MemoryLimit: Sendable {
     private var remedyText: String {
         let isOfControlGroup: Bool = source.hasPrefix("/")
         let isOfShell: Bool = source.contains("ulimit")
-        if isOfControlGroup { return "raise it (docker run --memory, a pod's limits.memory, or MemoryMax= of systemd) and restart" }
+        if isOfControlGroup { return "raise it (docker run --memory, a pod's limits.memory, or MemoryMax= of systemd)" }
         return isOfShell ? "raise it and restart" : "use a machine with more memory"
     }
 
@@ -62,7 +60,7 @@ package struct MemoryLimit: Sendable {
     /// `ulimit -v`, or `LimitAS=` of systemd; nil without a limit.
     package static var addressSpace: Int? { resourceLimit(RLIMIT_AS.rawValue) }
 
-    private static func resourceLimit(_ resource: UInt32) -> Int? {
+    static func resourceLimit(_ resource: UInt32) -> Int? {
         var limit = rlimit()
         guard unsafe getrlimit(__rlimit_resource_t(resource), &limit) == 0 else { return nil }
         return Int(exactly: limit.rlim_cur)

@@ -12,6 +12,8 @@ package final class MemoryReturn: TimerHandler {
     /// Private memory after the last return.
     private var settledBytes = 0
     private var isTrimming = false
+    /// The limit to which the allocator was last fitted.
+    private var limitBytes: Int = MemoryLimit.ofProcess.bytes
 
     private static let interval = Interval.seconds(5)
     private static let worthwhileBytes = 16 << 20
@@ -20,11 +22,15 @@ package final class MemoryReturn: TimerHandler {
 
     package init(on loop: EventLoop) {
         self.loop = loop
+        Self.fitToLimit()
+        timer = loop.schedule(loop.now + Self.interval, self)
+    }
+
+    private static func fitToLimit() {
         // Larger blocks go back when they are freed. By itself the library raises this bound up to 32 MiB, as such blocks are freed.
         // Each thread keeps its own freed blocks, which adds up where memory is scarce.
         _ = mallopt(M_MMAP_THRESHOLD, Int32(MemoryLimit.ofProcess.bound(1 << 20, part: 1024, atLeast: 128 << 10)))
         SpareBlocks.bytesMax = MemoryLimit.ofProcess.bound(64 << 20, part: 128)
-        timer = loop.schedule(loop.now + Self.interval, self)
     }
 
     /// For a process that frees and allocates the same buffers again and again. By itself the library returns 128 KiB that are free at the end of its
@@ -45,6 +51,10 @@ package final class MemoryReturn: TimerHandler {
 
     package func timerFired(_ tag: UInt64, now: Instant) {
         timer = loop.schedule(now + Self.interval, self)
+        if limitBytes != MemoryLimit.ofProcess.bytes {
+            limitBytes = MemoryLimit.ofProcess.bytes
+            Self.fitToLimit()
+        }
         let seconds = ProcessMetrics.cpuSeconds()
         let isBusy = seconds - busySeconds > Self.busyShare * Self.interval.seconds
         busySeconds = seconds

@@ -13,13 +13,13 @@ package struct MemoryUse: Sendable {
 
     /// The kernel's objects for an open socket: its TCP state, inode, file and epoll entry.
     private static let bytesPerSocket: Int = 4 << 10
-    private static let socketAccount: SocketAccount? = ControlGroup.ofProcess.socketAccount
 
-    /// Costs three system calls, and about five more in a control group. Returns nil without /proc.
+    /// Costs three system calls, and about five more in a control group. Returns nil without /proc. Also brings `MemoryLimit.ofProcess` up to date.
     package static func ofProcess() -> MemoryUse? {
+        CurrentLimit.refresh()
         let privateBytes: Int = PrivateMemory.bytes()
         guard privateBytes > 0 else { return nil }
-        let socketBytes: Int = socketAccount?.bytes(ControlGroup.ofProcess) ?? 0
+        let socketBytes: Int = CurrentLimit.socketAccount?.bytes(ControlGroup.ofProcess) ?? 0
         return MemoryUse(totalBytes: privateBytes + ClientSockets.count * bytesPerSocket + socketBytes, socketBytes: socketBytes)
     }
 }

@@ -1,9 +1,10 @@
+import EtcdBase
 import Synchronization
 
 /// The memory that counts against the limit of the process, and that the kernel cannot reclaim.
 package struct MemoryUse: Sendable {
     package var totalBytes: Int
-    /// The part that is in the kernel's socket buffers. It is zero unless a control group is charged for them.
+    /// The part that is in the kernel's buffers for this process's sockets. It is zero unless a control group is charged for them.
     package var socketBytes: Int
 
     package init(totalBytes: Int, socketBytes: Int = 0) {
@@ -13,14 +14,22 @@ package struct MemoryUse: Sendable {
 
     /// The kernel's objects for an open socket: its TCP state, inode, file and epoll entry.
     private static let bytesPerSocket: Int = 4 << 10
+    private static let sockets: Mutex<OwnSockets> = .init(OwnSockets())
 
     /// Costs three system calls, and about five more in a control group. Returns nil without /proc. Also brings `MemoryLimit.ofProcess` up to date.
     package static func ofProcess() -> MemoryUse? {
         CurrentLimit.refresh()
         let privateBytes: Int = PrivateMemory.bytes()
         guard privateBytes > 0 else { return nil }
-        let socketBytes: Int = CurrentLimit.socketAccount?.bytes(ControlGroup.ofProcess) ?? 0
+        let socketBytes: Int = ownSocketBytes()
         return MemoryUse(totalBytes: privateBytes + ClientSockets.count * bytesPerSocket + socketBytes, socketBytes: socketBytes)
+    }
+
+    private static func ownSocketBytes() -> Int {
+        guard let groupBytes = CurrentLimit.socketAccount?.bytes(ControlGroup.ofProcess) else { return 0 }
+        // A quarter of what clients may always hold, so that the error cannot make anyone wait.
+        let toleranceBytes: Int = min(CurrentLimit.bytes / 32, 128 << 20)
+        return sockets.withLock { $0.bytes(of: groupBytes, toleranceBytes: toleranceBytes, now: Clock.now, count: OwnSockets.countInProcess) }
     }
 }
 

@@ -14,10 +14,10 @@ import Testing
     private static let (unary, stream) = ("/test.Echo/Unary", "/test.Echo/Stream")
     private let use = Use()
 
-    private func fixture(usedPercent: Int, patience: Interval = .seconds(3600)) throws -> Fixture {
+    private func fixture(usedPercent: Int, socketBytes: Int = 0, patience: Interval = .seconds(3600)) throws -> Fixture {
         use.bytes.store(Self.limit / 100 * usedPercent, ordering: .relaxed)
         var budget = MemoryBudget(MemoryLimit(bytes: Self.limit, source: "/memory.max"))
-        budget.measure = { [use] in MemoryUse(totalBytes: use.bytes.load(ordering: .relaxed)) }
+        budget.measure = { [use] in MemoryUse(totalBytes: use.bytes.load(ordering: .relaxed), socketBytes: socketBytes) }
         return try Fixture { ($0.budget, $0.shortagePatience) = (budget, patience) }
     }
 
@@ -90,6 +90,21 @@ import Testing
         #expect(!isInvited(clients[1]))
         clients[0].close()
         #expect(fixture.run(clients[1]) { isInvited(clients[1]) })
+    }
+
+    @Test func `long responses proceed while socket buffers take more than the guarantee`() throws {
+        let fixture = try fixture(usedPercent: 60, socketBytes: 150_000)
+        let clients = try (0..<3).map { _ in try fixture.connect() }
+        for (position, client) in clients.enumerated() {
+            client.startHTTP2()
+            client.send(TestClient.headers(1, TestClient.head(Self.stream)))
+            #expect(fixture.run(client) { fixture.delegate.opened.count == position + 1 })
+        }
+        fixture.settle()
+        #expect(!fixture.server.holdsAnswersBack)
+        for stream in fixture.delegate.opened { fixture.server.send(stream, message: bytes(20_000)) }
+        #expect(fixture.run(clients[0], clients[1], clients[2]) { clients.allSatisfy { $0.data(1).count == 20_005 } })
+        #expect(fixture.delegate.disconnected.isEmpty)
     }
 
     @Test func `the window of new requests shrinks as connections are added`() throws {

@@ -31,6 +31,8 @@ final class Backpressure {
     var waitingReceivers: Int = 0
     /// The connection whose turn has come. It passes those that still wait.
     var admitted: Connection?
+    /// The connection that last began long output although there was no room, and the end of its turn.
+    var soleWriter: (connection: Connection, end: Instant)?
     /// The sum of `Connection.countedReservation`.
     var reservedBytes: Int = 0
     /// Stalled clients are disconnected until then, also if less memory is in use for a moment.
@@ -69,6 +71,7 @@ final class Backpressure {
         for size in receivers.indices { receivers[size].removeAll() }
         callers.removeAll()
         writers.removeAll()
+        soleWriter = nil
         (waitingCount, waitingReceivers) = (0, 0)
     }
 }

@@ -129,7 +129,10 @@ extension HTTPServer {
     package var hasTooMuchUnread: Bool {
         let bytes: Int = unreadBytes
         guard bytes <= limits.outputBytesMax else { return true }
-        return isMemoryShort && bytes + socketBytes > limits.guaranteed(of: .unreadBytes)
+        guard isMemoryShort else { return false }
+        // Socket buffers alone never stop the service, because they may belong to peers or to requests that wait.
+        let guaranteedBytes: Int = limits.guaranteed(of: .unreadBytes)
+        return bytes + min(socketBytes, guaranteedBytes / 8 * 7) > guaranteedBytes
     }
 
     /// A connection that the client does not read as fast as it is written keeps a copy of one write. Many of them get smaller writes.
@@ -168,6 +171,18 @@ extension HTTPServer {
         while hasRoomToWrite, let connection = backpressure.writers.popFirst() {
             admit(connection, .writing, backpressure) { $0.beginLongOutput() }
         }
+        while !backpressure.writers.isEmpty, !hasSoleWriter(backpressure), let connection = backpressure.writers.popFirst() {
+            backpressure.soleWriter = (connection, loop.now + .seconds(1))
+            admit(connection, .writing, backpressure) { $0.beginLongOutput() }
+        }
+    }
+
+    /// One connection at a time may write without room. Its turn ends when its client has taken the output, or after a second.
+    private func hasSoleWriter(_ backpressure: Backpressure) -> Bool {
+        guard let (connection, end) = backpressure.soleWriter else { return false }
+        if loop.now < end, !connection.isClosed, connection.unreadBytes > 0 || connection.socketBytes > 0 { return true }
+        backpressure.soleWriter = nil
+        return false
     }
 
     private func admit(_ connection: Connection, _ wait: Backpressure.Wait, _ backpressure: Backpressure, _ proceed: (Connection) -> Void) {

@@ -95,6 +95,7 @@ package enum EtcdProgram {
                 "initial-cluster": .string(flags.initialClusterText),
             ])
         MemoryLimit.adopt(logger)
+        FilesInMemory.count(in: [flags.dataDirectory + "/member/snap", flags.walDirectory ?? flags.dataDirectory + "/member/wal"])
         do throws(StartError) {
             let flags: EtcdConfiguration = try AdditionWait(flags: flags, logger: logger).run()
             try RestoreWatch.begin(flags.dataDirectory, logger)

@@ -138,6 +138,7 @@ package struct FileDescriptor: ~Copyable, Sendable {
 
     /// Reserves disk space so that the file has at least `size` bytes, with zeros where nothing was written.
     package func allocate(_ size: Int) throws(FileError) {
+        if FilesInMemory.isLimitedByMemory(path) { return try truncate(to: Swift.max(size, try self.size())) }
         while true {
             let code = posix_fallocate(descriptor, 0, off_t(size))
             if code == 0 { return }

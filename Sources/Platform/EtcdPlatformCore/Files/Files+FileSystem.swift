@@ -10,10 +10,11 @@ extension Files {
     package static func systemText(_ path: String) -> String? { (try? readStream(path)).map { String(decoding: $0, as: UTF8.self) } }
 
     /// The bytes that a process without privileges may still write to the file system of `path`. `Int64.max` if it reports no size.
+    /// For `FilesInMemory`, the memory limit applies too.
     package static func freeBytes(_ path: String) throws(FileError) -> Int64 {
         let bytes = unsafe csystem_free_bytes(path)
         guard bytes >= 0 else { throw .last("read the free space of", path) }
-        return bytes
+        return min(bytes, FilesInMemory.freeBytes(at: path) ?? .max)
     }
 
     /// Removes what is in a directory, and not the directory itself: it may be a mount point, or a link to one. No effect if there is none.

@@ -33,11 +33,12 @@ package struct MemoryLimit: Sendable {
     /// The same for one large operation, which may not fit even if most of the memory is free.
     package var tooLowText: String { "\(nameText) is too low for that: \(remedyText)" }
 
+    var isOfShell: Bool { source.contains("ulimit") }
+
     private var nameText: String { "the memory limit of \(bytes >> 20) MiB (\(source))" }
 
     private var remedyText: String {
         let isOfControlGroup: Bool = source.hasPrefix("/")
-        let isOfShell: Bool = source.contains("ulimit")
         if isOfControlGroup { return "raise it (docker run --memory, a pod's limits.memory, or MemoryMax= of systemd)" }
         return isOfShell ? "raise it and restart" : "use a machine with more memory"
     }

@@ -22,7 +22,8 @@ package struct MemoryUse: Sendable {
         let privateBytes: Int = PrivateMemory.bytes()
         guard privateBytes > 0 else { return nil }
         let socketBytes: Int = ownSocketBytes()
-        return MemoryUse(totalBytes: privateBytes + ClientSockets.count * bytesPerSocket + socketBytes, socketBytes: socketBytes)
+        let kernelBytes: Int = ClientSockets.count * bytesPerSocket + socketBytes + FilesInMemory.bytes()
+        return MemoryUse(totalBytes: privateBytes + kernelBytes, socketBytes: socketBytes)
     }
 
     private static func ownSocketBytes() -> Int {

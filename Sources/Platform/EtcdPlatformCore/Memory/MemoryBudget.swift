@@ -39,7 +39,8 @@ package struct MemoryBudget: Sendable {
         return free
     }
 
-    private func fits(_ bytes: Int, below bound: Int) -> Bool {
+    /// Whether the memory in use stays within `bound` with so many more bytes. Freed memory is returned to the system before the answer is no.
+    package func fits(_ bytes: Int, below bound: Int) -> Bool {
         guard bytes <= bound else { return false }
         var isFree: Bool { (measure()?.totalBytes ?? 0) + bytes <= bound }
         if isFree { return true }

@@ -25,6 +25,7 @@ final class GRPCRelay: GRPCService, TimerHandler {
     let settings: RelaySettings
     let metrics: RelayMetrics
     private let watchMetrics: WatchMetrics
+    private let logger: Logger
     let namespace: Namespace?
     /// Set once, right after `init`: the server needs its services.
     var server: HTTPServer! {
@@ -69,6 +70,7 @@ final class GRPCRelay: GRPCService, TimerHandler {
         self.channel = channel
         users = if let tokens = settings.clientTokens { try CertificateUsers(tokens, channel, logger) } else { nil }
         self.settings = settings
+        self.logger = logger
         self.metrics = RelayMetrics(metrics.registry)
         watchMetrics = WatchMetrics(metrics.registry)
         namespace = settings.namespace.isEmpty ? nil : Namespace(settings.namespace)
@@ -93,7 +95,7 @@ final class GRPCRelay: GRPCService, TimerHandler {
 
     private func makeWatches() -> WatchRelay {
         let translate = namespace.map { namespace in { (message: Bytes) in try? namespace.translated(message.span, as: .watchResponse, .response) } }
-        return WatchRelay(channel, server, SharedWatchLimits(.ofProcess), metrics: watchMetrics, translate: translate) {
+        return WatchRelay(channel, server, SharedWatchLimits(.ofProcess), metrics: watchMetrics, logger: logger, translate: translate) {
             [unowned self] stream, revision in
             note(revision, seenBy: ClientTable.host(of: stream, server))
         }

@@ -47,7 +47,7 @@ struct MemberResponse {
         events = EventRun(bytes: message.slice(start, count: end - start), marks: marks)
     }
 
-    private static func revision(of event: ByteRange, in span: RawSpan) throws(WireError) -> Int64 {
+    static func revision(of event: ByteRange, in span: RawSpan) throws(WireError) -> Int64 {
         var cursor = try FieldCursor(span).nested(event)
         while !cursor.isAtEnd {
             let tag = try cursor.tag(span)

@@ -10,6 +10,8 @@ struct SharedWatchLimits: Sendable {
     var historyBytesMax = 64 << 20
     /// A response of at least this size is split for watchers that asked for fragments (limits.tsv, "fragment threshold").
     var fragmentBytes = 1_572_864 + 524_288
+    /// A longer response of a member is kept only if the memory has room for it. Otherwise the proxy keeps the whole revisions within this size.
+    var responseBytesGuaranteed: Int = 4 << 20
     /// Ranges that one question asks for. A member accepts 128 operations in a transaction.
     var rangesPerQuestionMax = 100
     /// Their keys, if there are several. A member accepts requests of 1.5 MiB.

@@ -30,7 +30,7 @@ extension SharedWatches {
     }
 
     /// Ends the upstream watch. `isKnown`: the member still has it.
-    private mutating func stop(_ feed: WatchFeed, isKnown: Bool = true) {
+    mutating func stop(_ feed: WatchFeed, isKnown: Bool = true) {
         let link = feed.group.link
         guard link.feeds.removeValue(forKey: feed.id) != nil else { return }
         if !feed.isPresent { link.catchingUpCount -= 1 }

@@ -12,6 +12,7 @@ final class WatchRelay: TurnHandler, TimerHandler {
     private let channel: Channel
     private unowned let server: HTTPServer
     private let metrics: WatchMetrics
+    private let logger: Logger
     /// Changes a member's response for clients that see only a part of the keys.
     private let translate: ((Bytes) -> Bytes?)?
     private var watches: SharedWatches
@@ -28,12 +29,13 @@ final class WatchRelay: TurnHandler, TimerHandler {
     private static let (restlessTag, positionTag): (UInt64, UInt64) = (0, 1)
 
     init(
-        _ channel: Channel, _ server: HTTPServer, _ limits: SharedWatchLimits = SharedWatchLimits(), metrics: WatchMetrics,
+        _ channel: Channel, _ server: HTTPServer, _ limits: SharedWatchLimits = SharedWatchLimits(), metrics: WatchMetrics, logger: Logger,
         translate: ((Bytes) -> Bytes?)? = nil, saw: @escaping (StreamHandle, Int64) -> Void = { _, _ in }
     ) {
         self.channel = channel
         self.server = server
         self.metrics = metrics
+        self.logger = logger
         self.translate = translate
         self.saw = saw
         var limits: SharedWatchLimits = limits
@@ -134,6 +136,7 @@ final class WatchRelay: TurnHandler, TimerHandler {
         switch order {
         case .open(let link, let metadata):
             let call = GRPCClientCall(GRPCMethod.watch.path, metadata: metadata, LinkStream(self, link))
+            call.partsAboveBytes = watches.limits.responseBytesGuaranteed
             streams[link] = call
             channel.start(call)
         case .send(let link, let message): streams[link]?.send(message)
@@ -170,13 +173,41 @@ final class WatchRelay: TurnHandler, TimerHandler {
         }
     }
 
+    private func translated(_ message: Bytes) -> Bytes? { if let translate { translate(message) } else { message } }
+
     fileprivate func received(_ message: Bytes, _ link: WatchLink.ID, on call: GRPCClientCall) {
         var isRead = false
-        if let translate {
-            if let message = translate(message) { isRead = watches.received(link, message) }
-        } else {
-            isRead = watches.received(link, message)
+        if let message = translated(message) { isRead = watches.received(link, message) }
+        finishResponse(isRead: isRead, link, on: call)
+    }
+
+    fileprivate func beginLongResponse(length: Int) -> LongResponse {
+        LongResponse(length: length, copies: translate == nil ? 1 : 3, beginningBytesMax: watches.limits.responseBytesGuaranteed)
+    }
+
+    /// A response must not cause backpressure. Otherwise a client that reads it slowly would be disconnected, and would ask for it again for ever.
+    fileprivate func fits(totalBytes: Int, moreBytes: Int) -> Bool {
+        guard totalBytes > server.limits.guaranteed(of: .unreadBytes) else { return true }
+        guard totalBytes <= server.limits.outputBytesMax else { return false }
+        return server.limits.budget.map { $0.fits(moreBytes, below: $0.backpressureBytes) } ?? true
+    }
+
+    fileprivate func received(_ outcome: LongResponse.Outcome, _ link: WatchLink.ID, on call: GRPCClientCall) {
+        switch outcome {
+        case .whole(let message): received(message, link, on: call)
+        case .beginning(let message):
+            var isRead: Bool = false
+            if let message = translated(message) { isRead = watches.received(link, beginning: message) }
+            finishResponse(isRead: isRead, link, on: call)
+        case .oversized(let revision, let header, let watchID):
+            guard watches.cancelWatchers(link, needing: revision, header, watchID: watchID) else { return }
+            logger.warn(
+                "cancelled watches, because their events of revision \(revision) do not fit into the memory; \(MemoryLimit.ofProcess.tooLowText)")
+        case .unreadable: finishResponse(isRead: false, link, on: call)
         }
+    }
+
+    private func finishResponse(isRead: Bool, _ link: WatchLink.ID, on call: GRPCClientCall) {
         guard isRead else { return call.end(GRPCStatus(code: GRPCCode.internal, message: "a member's response to a watch cannot be read")) }
         if channel.hasFasterMember(than: call.connection) { leaveSlowMember(link, call) }
     }
@@ -241,6 +272,7 @@ private final class FirstHeader: GRPCClientCallHandler {
 private final class LinkStream: GRPCClientCallHandler {
     private let relay: WatchRelay
     private let link: WatchLink.ID
+    private var long: LongResponse?
 
     init(_ relay: WatchRelay, _ link: WatchLink.ID) {
         self.relay = relay
@@ -249,6 +281,13 @@ private final class LinkStream: GRPCClientCallHandler {
 
     func received(_ message: Bytes, on call: GRPCClientCall) { relay.received(message, link, on: call) }
     func ended(_ status: GRPCStatus, on call: GRPCClientCall) { relay.ended(status, link, on: call) }
+
+    func received(part: Bytes, of length: Int, isLast: Bool, on call: GRPCClientCall) {
+        let response: LongResponse = long ?? relay.beginLongResponse(length: length)
+        long = isLast ? nil : response
+        response.add(part, fits: relay.fits)
+        if isLast { relay.received(response.finish(), link, on: call) }
+    }
 }
 
 private final class LinkQuestion: GRPCClientCallHandler {

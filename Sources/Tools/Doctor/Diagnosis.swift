@@ -49,6 +49,7 @@ package struct Diagnosis {
         checkWatchers()
         checkClocks()
         checkVersions()
+        checkMemoryLimits()
         checkRollback()
         checkBackups()
         checkAccess()

@@ -83,6 +83,10 @@ package struct Finding {
         /// The members report different versions.
         /// - Severity: warning
         case mixedVersions = "mixed-versions"
+        /// A member's memory limit is more than a tenth below the highest limit in the cluster. Only etcd-swift members report their limit. See
+        /// docs/reference/resources.md#memory.
+        /// - Severity: warning
+        case unequalMemory = "unequal-memory"
         /// `--keep-bbolt` is set, but a rollback is impossible or will soon become impossible. See docs/guide/upgrades.md#roll-back-a-trial.
         /// - Severity: warning
         case rollbackAtRisk = "rollback-at-risk"

@@ -42,6 +42,7 @@ package struct ScrapedMetrics {
         case startTime = "process_start_time_seconds"
         case diskStalled = "etcd_swift_disk_stalled"
         case diskNearlyFull = "etcd_swift_disk_nearly_full"
+        case memoryLimit = "etcd_swift_memory_limit_bytes"
         case processManager = "etcd_swift_process_manager"
         case forcedNewCluster = "etcd_swift_forced_new_cluster"
         case databaseLost = "etcd_swift_database_lost"

@@ -11,6 +11,7 @@ import following
 from etcdtest import chains, paths
 from etcdtest.certificates import Authority, Identity, Security
 from etcdtest.cluster import PROGRAMS, Writer
+from etcdtest.machine import mock_groups
 from etcdtest.proxy import Proxy
 from etcdtest.relay import Links, Relay
 from etcdtest.rpc import watch
@@ -369,6 +370,18 @@ def test_mixed_versions_and_an_alarm_without_a_difference(clusters):
     m1.call("Alarm", action="ACTIVATE", memberID=m2.id, alarm="CORRUPT")
     assert "CORRUPT" in cure([m1], finds([m1], {"corrupt-alarm": ""}, "--ignore=slow-disk,mixed-versions")["findings"]["corrupt-alarm"])
     serves(m2)
+
+
+def test_a_member_with_less_memory_than_the_others(clusters):
+    cluster = clusters("ours", "ours", "ours", start=False, **QUICK)
+    for member, mebibytes in zip(cluster.members, [1024, 256, 1000], strict=True):
+        member.prefix = mock_groups(member.directory / "groups", {"memory.max": mebibytes << 20})
+    m1, m2, _ = cluster.start().members
+    found = finds([m1], {"unequal-memory": "m2"}, seconds=5)["findings"]["unequal-memory"]
+    assert "m2 has 256 MiB" in found["evidence"] and "m1 has 1024 MiB" in found["evidence"]
+    (m2.directory / "groups/memory.max").write_text(f"{1024 << 20}\n")
+    until(lambda: m2.metric("etcd_swift_memory_limit_bytes") == 1024 << 20, "the raised limit")
+    finds([m1], {}, seconds=5)
 
 
 @both_kinds

@@ -47,6 +47,7 @@ final class MemberMetrics: Sendable {
             help: "Seconds by which member/snap/db lags behind the database, or -1 if the member does not keep that file.")
         checkpointAge.set(-1)
         ProcessMetrics.register(in: registry)
+        registry.sampled("etcd_swift_memory_limit_bytes", help: "Memory that this member may use.") { Double(MemoryLimit.ofProcess.bytes) }
         registry.gauge(
             "etcd_server_version", help: "Always 1. The label is the etcd release whose behaviour this member implements.",
             labels: [("server_version", Release.etcdVersion.description)]

@@ -43,6 +43,7 @@ const FINDINGS = {
   "slow-watchers": ["Watches are falling behind", seeWatches],
   "clock-skew": ["A clock is wrong"],
   "mixed-versions": ["The members run different versions"],
+  "unequal-memory": ["The members have different memory limits"],
   "rollback-at-risk": ["A rollback to upstream etcd is at risk"],
   "backup-failing": ["Backups are failing"],
   "open-cluster": ["Anyone who reaches the cluster can change it", link("Users and roles", "access")],

@@ -22,6 +22,9 @@ package struct SpaceGuard {
     package private(set) var lowDirectory: String?
     package var isLow: Bool { lowDirectory != nil }
 
+    /// The log should keep only the segments that it needs.
+    package var wantsShortLog: Bool { isLow || FilesInMemory.isMemoryScarce(at: directory) }
+
     /// Databases and snapshots that are removed would make room.
     package var isDataLow: Bool { lowDirectory == data ?? directory }
 

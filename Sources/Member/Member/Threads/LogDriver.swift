@@ -313,7 +313,7 @@ struct LogDriver: ~Copyable {
     /// What the snapshot has made superfluous goes, and on a full disk all of it. A file that cannot be removed is tried again later.
     private func purge() {
         do throws(FileError) {
-            let gone = try wal.purge(kept: space.isLow ? min(1, segmentsKept) : segmentsKept) + snapshots.purge(kept: snapshotsKept)
+            let gone = try wal.purge(kept: space.wantsShortLog ? min(1, segmentsKept) : segmentsKept) + snapshots.purge(kept: snapshotsKept)
             for name in gone { logger.info("purged file", ["path": .string(name)]) }
         } catch {
             logger.warn("failed to purge old files", ["error": .string("\(error)")])

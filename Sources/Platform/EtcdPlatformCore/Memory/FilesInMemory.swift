@@ -51,6 +51,9 @@ package enum FilesInMemory {
         return Int64(max(0, MemoryBudget(.ofProcess).fullBytes - use.totalBytes))
     }
 
+    /// Whether files at `path` take memory that is about to become short, so that dispensable ones should be removed.
+    package static func isMemoryScarce(at path: String) -> Bool { freeBytes(at: path).map { $0 < MemoryLimit.ofProcess.bytes / 2 } ?? false }
+
     /// Whether the memory runs out before the file system of `path` does. Reserving space there would take memory for nothing but zeros.
     static func isLimitedByMemory(_ path: String) -> Bool {
         let directory: String = Files.directory(of: path)

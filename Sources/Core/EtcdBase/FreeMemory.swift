@@ -10,6 +10,8 @@ package struct FreeMemory: Sendable {
     package var roomBeside: @Sendable (Int) -> Int = { _ in .max }
     /// Names the memory limit, and the setting that raises it.
     package var shortageText: String = ""
+    /// The same, if the stored data takes the memory.
+    package var fullText: String = ""
 
     /// Everything fits.
     package init() {}

@@ -47,7 +47,7 @@ extension Replica {
     mutating func checkRoomForData() throws(CallError) {
         let (memory, reserved): (FreeMemory, Int) = (configuration.freeMemory, reservedBytes())
         guard dataRoom.measure(reservedBytes: reserved, memory, retry: configuration.tick, now: now) else {
-            throw .noMemoryForData(shortage: memory.shortageText)
+            throw .noMemoryForData(shortage: memory.fullText)
         }
     }
 

@@ -17,8 +17,8 @@ import Storage
 /// own methods. Others, such as `snapshots` and `leadership`, are records whose fields the extensions of `Replica` assign. An extension is in the
 /// folder of its topic. `Replica+Parts.swift` lists the calls of a turn and the deadlines.
 package struct Replica: ~Copyable {
-    /// The settings. Only `quotaBytes` and `origin` change at run time, and only in this file. Some parts copy the fields that they read
-    /// (`ReplicaConfiguration+Parts.swift`).
+    /// The settings. Only `quotaBytes`, `origin` and the bounds of memory change at run time, and only in this file. Some parts copy the fields
+    /// that they read (`ReplicaConfiguration+Parts.swift`).
     private(set) var configuration: ReplicaConfiguration
     /// The membership that the flags describe. Nil once it has been compared with the stored membership.
     var statedMembership: StatedMembership?
@@ -323,6 +323,12 @@ package struct Replica: ~Copyable {
     package mutating func setQuota(_ bytes: Int64) {
         configuration.quotaBytes = bytes
         updateStateConfiguration()
+    }
+
+    /// For a memory limit that has changed. `fit` may change only the bounds of memory.
+    package mutating func fitMemory(by fit: (inout ReplicaConfiguration) -> Void) {
+        fit(&configuration)
+        raft.setBounds(uncommittedBytes: configuration.uncommittedBytesMax, inflightBytes: configuration.inflightBytesMax)
     }
 
     /// Copies the quota and the origin to `state`. Call it after either has changed, and after `state` was replaced.

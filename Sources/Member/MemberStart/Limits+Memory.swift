@@ -6,7 +6,7 @@ import Replica
 
 extension ReplicaConfiguration {
     /// Lowers the bounds to their parts of `memory`. None of them changes what an entry does, so that members with different limits stay equal.
-    mutating func fit(to memory: MemoryLimit) {
+    package mutating func fit(to memory: MemoryLimit) {
         // Reads wait for room instead (`AnswerBacklog`): nobody is refused for what others have left unread.
         answerBytesMax = .max
         answerBytesPerTurn = min(memory.bytes / 64, 128 << 20)

@@ -189,3 +189,19 @@ def test_a_full_cluster_survives_and_can_be_emptied_and_filled_again(megabytes):
         assert run.keys * (run.key_bytes + 70) > (megabytes << 20) // 4
         cluster.same_hash()
         run.check_alive()
+
+
+def test_members_follow_a_limit_that_is_lowered_while_a_follower_is_stopped():
+    with contextlib.closing(Cluster(["ours"] * 3, flags=["--unsafe-no-fsync"])) as cluster, contextlib.ExitStack() as groups:
+        files = [groups.enter_context(memory_limit(member, 16 << 30)) for member in cluster.members]
+        cluster.start()
+        for file in files:
+            file.write_text(str(128 << 20))
+        for member in cluster.members:
+            until(lambda member=member: member.metric("etcd_swift_memory_limit_bytes") == 128 << 20, "the lower limit")
+        leader, stopped = cluster.leader(), cluster.followers()[0]
+        stopped.freeze()
+        for number in range(300):
+            leader.put(b"%d" % (number % 10), bytes(10**6))
+        stopped.resume()
+        cluster.check_serving()

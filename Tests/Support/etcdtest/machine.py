@@ -33,13 +33,13 @@ def own_group(controller: str) -> pathlib.Path | None:
 
 
 @contextlib.contextmanager
-def _in_group(server: Server, parent: pathlib.Path, setting: str, value: int) -> Iterator[None]:
+def _in_group(server: Server, parent: pathlib.Path, setting: str, value: int) -> Iterator[pathlib.Path]:
     group = parent / f"etcd-test-{os.getpid()}-{server.client_port}"
     group.mkdir()
     try:
         (group / setting).write_text(str(value))
         server.prefix = ["sh", "-ec", f'echo $$ >{shlex.quote(str(group))}/cgroup.procs; exec "$@"', "-"]
-        yield
+        yield group / setting
     finally:
         server.kill()
         until(lambda: not (group / "cgroup.procs").read_text(), "the end of the group's processes")
@@ -47,17 +47,17 @@ def _in_group(server: Server, parent: pathlib.Path, setting: str, value: int) ->
 
 
 @contextlib.contextmanager
-def memory_limit(server: Server, byte_count: int) -> Iterator[None]:
-    """The server starts in a control group below that of the tests. Where there can be none, it sees a mock."""
+def memory_limit(server: Server, byte_count: int) -> Iterator[pathlib.Path]:
+    """The server starts in a control group below that of the tests. Where there can be none, it sees a mock. Yields the file with the limit."""
     if parent := own_group("memory"):
-        with _in_group(server, parent, "memory.limit_in_bytes", byte_count):
-            yield
+        with _in_group(server, parent, "memory.limit_in_bytes", byte_count) as file:
+            yield file
     else:
         server.prefix = mock_groups(server.directory / "groups", {"memory.max": byte_count})
-        yield
+        yield server.directory / "groups/memory.max"
 
 
-def cpu_quota(server: Server, processors: float) -> contextlib.AbstractContextManager[None]:
+def cpu_quota(server: Server, processors: float) -> contextlib.AbstractContextManager:
     """The server starts with a CPU quota, as with `docker run --cpus`. This replaces its prefix, and requires `own_group("cpu")`."""
     parent = own_group("cpu")
     assert parent, "a CPU quota needs root and cgroup v1"

@@ -103,6 +103,11 @@ package struct RaftNode: ~Copyable {
         self.init(configuration, recovered, try ReplicatedLog(recovered), random)
     }
 
+    /// Changes `uncommittedBytesMax` and `inflightBytesMax`.
+    package mutating func setBounds(uncommittedBytes: Int, inflightBytes: Int) {
+        (configuration.uncommittedBytesMax, configuration.inflightBytesMax) = (uncommittedBytes, inflightBytes)
+    }
+
     private init(_ configuration: RaftConfiguration, _ recovered: RecoveredState, _ recoveredLog: consuming ReplicatedLog, _ random: RandomSource) {
         self.configuration = configuration
         self.random = random

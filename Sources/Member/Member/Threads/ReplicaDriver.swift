@@ -43,6 +43,8 @@ struct ReplicaDriver: ~Copyable {
     static let readerCount: Int = min(max(2, Processors.count), 16)
     /// The replica bounds their jobs.
     private let readers: ClientWorker = .init(name: "reader", threads: ReplicaDriver.readerCount, queueMax: .max)
+    /// The memory limit to which the replica was last fitted.
+    private var memoryBytes: Int = 0
     private var inputs: [ReplicaInput] = []
     private var effects: Effects
     /// Threads that have got something in this turn, in the order in which they are to go on.
@@ -190,6 +192,10 @@ struct ReplicaDriver: ~Copyable {
         inbox.assertOwner()
         let backlog = inbox.backlog
         replica.isBacklogged = backlog.isFull
+        if memoryBytes != MemoryLimit.ofProcess.bytes {
+            memoryBytes = MemoryLimit.ofProcess.bytes
+            replica.fitMemory { $0.fit(to: .ofProcess) }
+        }
         // Taken out one by one, which moves them. A loop over the array would copy each.
         inputs.reverse()
         while let input = inputs.popLast() {

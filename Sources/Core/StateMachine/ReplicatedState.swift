@@ -76,18 +76,19 @@ package struct ReplicatedState: ~Copyable {
     package var space = SpaceNotes()
 
     /// Reads the database that belongs to the log after `snapshot` (nil: the log begins at index 0). Loaded in the order of
-    /// formats.md §7.4: leases, keys, alarms, users, members. A state without `loadsKeys` only shows that the rest can be read.
+    /// formats.md §7.4: leases, keys, alarms, users, members. A state without `loadsKeys` only shows that the rest can be read:
+    /// it keeps no leases and no v2 values.
     package init(
         _ configuration: Configuration, consuming backend: consuming Backend, after snapshot: RaftSnapshot?, hashSeed: UInt64,
         now: Instant, loadsKeys: Bool = true
     ) throws(RecoveryError) {
         let found = backend.appliedIndex
         var lessor = Lessor(minimumTTL: configuration.minimumLeaseTTL, checkpointInterval: configuration.leaseCheckpointInterval)
-        try Self.recoverLeases(backend, &lessor, now)
+        try Self.readLeases(backend) { if loadsKeys { lessor.recover($0, now: now) } }
         let alarms = try explained { () throws(DamagedRow) in try Alarms(from: backend) }
         let auth = try explained { () throws(DamagedRow) in try AuthStore(from: backend) }
         let membership = try explained { () throws(DamagedRow) in try Membership(clusterID: configuration.clusterID, from: backend) }
-        let v2 = try explained { () throws(DamagedRow) in try V2Store(from: backend) }
+        let v2 = try explained { () throws(DamagedRow) in try V2Store(from: backend, keepsValues: loadsKeys) }
         let takeovers = try explained { () throws(DamagedRow) in try Self.takeovers(in: backend) }
         let store = try Self.load(backend, &lessor, hashSeed, loadsKeys)
         if let fault = store.backend.fault { throw RecoveryError(fault) }
@@ -177,10 +178,10 @@ package struct ReplicatedState: ~Copyable {
         }
     }
 
-    private static func recoverLeases(_ backend: borrowing Backend, _ lessor: inout Lessor, _ now: Instant) throws(RecoveryError) {
+    private static func readLeases(_ backend: borrowing Backend, _ take: (LeaseRow) -> Void) throws(RecoveryError) {
         var failure: LeaseError?
         backend.scan(.lease) { key, value in
-            do throws(LeaseError) { lessor.recover(try LeaseRow(key: key, value: value), now: now) } catch { failure = error }
+            do throws(LeaseError) { take(try LeaseRow(key: key, value: value)) } catch { failure = error }
             return failure == nil
         }
         if let failure { throw RecoveryError(failure.message) }
@@ -222,9 +223,10 @@ package struct ReplicatedState: ~Copyable {
         setHeldAlarms(heldAlarms)
     }
 
-    /// Frees the keys and the leases, so that those of the state that replaces this one have room.
+    /// Frees the keys, the leases and the v2 keys, so that those of the state that replaces this one have room.
     package mutating func unloadKeys() {
         store.unloadKeys()
+        v2.unload()
         lessor = Lessor(minimumTTL: configuration.minimumLeaseTTL, checkpointInterval: configuration.leaseCheckpointInterval)
     }
 

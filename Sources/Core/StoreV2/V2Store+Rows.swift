@@ -83,8 +83,9 @@ extension V2Store {
 
     // MARK: Reading
 
-    /// Reads the rows. Without any, the result is an empty store that is not `isStored`.
-    package init(from backend: borrowing Backend) throws(DamagedRow) {
+    /// Reads the rows. Without any, the result is an empty store that is not `isStored`. A store that has not `keepsValues` only shows
+    /// that the rows can be read.
+    package init(from backend: borrowing Backend, keepsValues: Bool = true) throws(DamagedRow) {
         self.init(records: [Record(isDirectory: true)])
         var events: [(position: Int, event: V2Event)] = []
         var damage: DamagedRow?
@@ -111,10 +112,10 @@ extension V2Store {
             do throws(WireError) {
                 let number = key.byteCount == 5 ? key.array.dropFirst().reduce(0) { $0 << 8 | UInt32($1) } : 0
                 switch (key.byte(at: 0), key.byteCount) {
-                case (RowKind.node, 5): try restore(number, row, slotCount)
+                case (RowKind.node, 5): try restore(number, row, slotCount, keepsValue: keepsValues)
                 case (RowKind.event, 5):
                     guard let event = Self.event(row), number < V2History.capacity else { throw WireError.badTag(at: 0) }
-                    events.append((Int(number), event))
+                    if keepsValues { events.append((Int(number), event)) }
                 case (RowKind.store, 1): break
                 default: throw WireError.badTag(at: 0)
                 }
@@ -199,7 +200,7 @@ extension V2Store {
         return try? V2Event(reading: &json)
     }
 
-    private mutating func restore(_ slot: UInt32, _ row: RawSpan, _ slotCount: UInt64) throws(WireError) {
+    private mutating func restore(_ slot: UInt32, _ row: RawSpan, _ slotCount: UInt64, keepsValue: Bool) throws(WireError) {
         var cursor = try FieldCursor(row)
         let parent = try cursor.varint(row)
         let isDirectory = try cursor.varint(row) == 1
@@ -215,7 +216,7 @@ extension V2Store {
         guard V2Path.canName(name) else { throw .badTag(at: start) }
         tree.restore(slot, name, parent: UInt32(truncatingIfNeeded: parent))
         while records.count < tree.slotCount { records.append(Record()) }
-        let value = row._extracting(unchecked: start + nameLength, count: row.byteCount - start - nameLength)
+        let value = row._extracting(unchecked: start + nameLength, count: keepsValue ? row.byteCount - start - nameLength : 0)
         records[Int(slot)] = Record(
             createdIndex: created, modifiedIndex: modified, expiration: expiration, value: values.insert(value), isDirectory: isDirectory)
         byteCount += row.byteCount - start

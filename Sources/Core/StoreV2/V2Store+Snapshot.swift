@@ -7,6 +7,9 @@ extension V2Store {
     /// Less than the length of the text, but for a store of very short names: paths are in it as often as a node has directories above it.
     package var snapshotBytes: Int { byteCount + history.byteCount + tree.count * 200 }
 
+    /// About the memory of a copy without values.
+    package var treeBytes: Int { tree.count * 200 }
+
     /// `withKeys`: false leaves out the keys of clients, the history and the counters, for a file whose reader has the database too.
     ///
     /// Returns false, with a part of the text, as soon as that is longer than `bytesMax`.

@@ -46,4 +46,12 @@ extension V2Store {
         activity = older.activity
         watchers.dismissAll()
     }
+
+    /// Frees the keys of a store that is about to be replaced. Nothing may be read or written afterwards.
+    package mutating func unload() {
+        var empty = V2Store()
+        empty.replace(&self)
+        (empty.isStored, empty.index) = (isStored, index)
+        self = empty
+    }
 }

@@ -89,7 +89,7 @@ struct SnapshotReceivingState {
     /// Whether there are these two. Each turn asks, and to compare them with nil would copy them.
     private(set) var (hasOffered, hasArrived) = (false, false)
     /// The background thread is importing it.
-    var installing: (job: UInt64, snapshot: RaftSnapshot)?
+    var installing: (job: UInt64, snapshot: RaftSnapshot, hadV2Keys: Bool)?
     /// When the last one has replaced this member's.
     var installedAt: Instant = Instant(nanoseconds: .min)
     /// Set while this member has no state, because its database is lost.
@@ -281,14 +281,14 @@ extension Replica {
         settings.keepsBbolt = rollback.isKept
         let loader = DatabaseLoader(configuration: settings, snapshot: arrival.snapshot, hashSeed: random.next(), now: now)
         let job = jobs.start(.install(file: arrival.file, index: arrival.snapshot.index, loader), waiter: nil, into: &effects)
-        snapshots.receiving.installing = (job, arrival.snapshot)
+        snapshots.receiving.installing = (job, arrival.snapshot, state.v2.hasClientData)
         state.unloadKeys()
     }
 
     /// Whether the request has to wait during an installation. Reads behind a barrier wait there, and a watch only falls behind.
     func needsKeys(_ method: RequestMethod) -> Bool {
         switch method {
-        case .put, .range, .rangeStream, .txn, .deleteRange, .children, .search, .top: true
+        case .put, .range, .rangeStream, .txn, .deleteRange, .children, .search, .top, .v2: true
         // A user needs permissions for the lease's keys.
         case .leaseKeepAlive, .leaseTimeToLive: state.auth.isEnabled
         default: false
@@ -296,12 +296,11 @@ extension Replica {
     }
 
     mutating func installationFinished(_ job: UInt64, _ result: JobResult, into effects: inout Effects) {
-        guard let (installing, snapshot) = snapshots.receiving.installing, installing == job else { return }
+        guard let (installing, snapshot, hadV2Keys) = snapshots.receiving.installing, installing == job else { return }
         switch result {
         case .installed(let database):
             // With the old database its fault would go, and this turn may have read from it.
             guard !state.store.backend.isDamaged, let newer = database.take() else { return }
-            let hadV2Keys = state.v2.hasClientData
             replace(by: newer, snapshot)
             forgetFences(into: &effects)
             if hadV2Keys, !state.v2.hasClientData {

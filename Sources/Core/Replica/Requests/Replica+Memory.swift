@@ -37,10 +37,10 @@ extension Replica {
     }
 
     /// What is kept free, because nobody can refuse a lease's end or a leader's database, and a full member has to accept deletions. Applying
-    /// pauses between entries, so only the lease with the most keys counts. The check of a database loads its leases and v2 keys beside the
-    /// present ones, and upstream etcd 3.5 gets the v2 keys as a text.
+    /// pauses between entries, so only the lease with the most keys counts. The check of a database builds the tree of its v2 keys beside
+    /// the present one, and upstream etcd 3.5 exchanges the v2 keys as a text.
     private mutating func reservedBytes() -> Int {
-        let databaseBytes: Int = 200 * state.lessor.count + state.v2.snapshotBytes * (state.isV2TextNeeded ? 3 : 1)
+        let databaseBytes: Int = state.isV2TextNeeded ? 3 * state.v2.snapshotBytes : state.v2.treeBytes
         return state.store.emptyingBytes + max(state.lessor.endingBytesMax(), databaseBytes)
     }
 

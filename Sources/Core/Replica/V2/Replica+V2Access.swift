@@ -11,6 +11,8 @@ extension Replica {
     mutating func serveV2(
         _ request: Request, _ batch: RequestBatch, _ responses: ResponseBuilder, provedAt: UInt64? = nil, into effects: inout Effects
     ) throws(CallError) {
+        // The keys are being replaced. A request that comes now has waited for its password, or is a watch.
+        guard !isInstalling else { throw .notCaughtUp }
         // Users and permissions may be those of before the log that is applied again.
         if request.method == .v2, state.replaysV2, state.applied < committedAtStart { return postpone(request, batch) }
         switch try state.v2.accessV2(request, batch, provedAt, state.auth, demandsLogin: state.demandsLogin, isOpen: configuration.isV2Open) {

@@ -64,6 +64,15 @@ def test_a_full_member_sorts_or_refuses_and_can_be_emptied_and_filled_again(clie
     assert fill(client, value=b"v") > count // 2
 
 
+def test_a_member_that_a_long_history_fills_can_be_compacted_after_a_restart(small, client):
+    while not is_refused(client, "Txn", success=puts(range(128))):
+        pass
+    small.stop()
+    with contextlib.closing(Client(small.start().address)) as restarted:
+        restarted.call("Compact", revision=restarted.call("Range", key=name(0)).header.revision, physical=True)
+        assert not is_refused(restarted, "Put", key=name(0))
+
+
 def test_a_lease_that_fills_the_member_can_end(client):
     lease = client.call("LeaseGrant", TTL=600).ID
     assert fill(client, lease=lease) > 20_000

@@ -48,7 +48,10 @@ extension Store {
 
     /// What deleting all keys in small parts and compacting them adds to the index's memory. A key gets a history and a place in the dirty list,
     /// and each revision a few bytes in the compaction's list. The arena's free blocks are used first.
-    package var emptyingBytes: Int { max(0, 24 * index.liveCount - index.arena.freeBytes) + 16 * index.keyCount + 4 * index.supersededCount }
+    package var emptyingBytes: Int { max(0, 24 * index.liveCount - index.arena.freeBytes) + 16 * index.keyCount + compactionBytes }
+
+    /// The list of the revisions that a compaction drops, while it is sorted.
+    package var compactionBytes: Int { 6 * index.supersededCount }
 
     private static func deletedRanges(_ plan: borrowing TxnPlan, level: Int, in message: RawSpan) -> [(start: [UInt8], end: [UInt8])] {
         var ranges: [(start: [UInt8], end: [UInt8])] = []

@@ -75,6 +75,7 @@ package struct MemoryLimit: Sendable {
     /// The first thing that a service does: fits the allocator, and says in the log what the process has.
     package static func adopt(_ logger: Logger) {
         fitAllocator()
+        MemoryReturn.fitToLimit()
         logger.info(
             "found the limits of this process",
             [

@@ -22,11 +22,11 @@ package final class MemoryReturn: TimerHandler {
 
     package init(on loop: EventLoop) {
         self.loop = loop
-        Self.fitToLimit()
         timer = loop.schedule(loop.now + Self.interval, self)
     }
 
-    private static func fitToLimit() {
+    /// A service calls this before it loads its data. A large block that was taken from the heap is not returned when it is freed.
+    static func fitToLimit() {
         // Larger blocks go back when they are freed. By itself the library raises this bound up to 32 MiB, as such blocks are freed.
         // Each thread keeps its own freed blocks, which adds up where memory is scarce.
         _ = mallopt(M_MMAP_THRESHOLD, Int32(MemoryLimit.ofProcess.bound(1 << 20, part: 1024, atLeast: 128 << 10)))

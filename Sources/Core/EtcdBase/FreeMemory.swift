@@ -8,6 +8,8 @@ package struct FreeMemory: Sendable {
     package var fitsResponse: @Sendable (Int) -> Bool = { _ in true }
     /// How much more data may be stored while so many bytes are kept free. Negative if those are not free.
     package var roomBeside: @Sendable (Int) -> Int = { _ in .max }
+    /// Whether the database's file takes memory, as on tmpfs.
+    package var holdsFiles: Bool = false
     /// Names the memory limit, and the setting that raises it.
     package var shortageText: String = ""
     /// The same, if the stored data takes the memory.

@@ -103,6 +103,17 @@ def test_a_member_on_tmpfs_refuses_writes_before_the_memory_is_full_and_can_be_e
         until(lambda: client.call("Put", key=b"again", value=LARGE), server.log_tail)
 
 
+def test_a_member_on_tmpfs_that_short_keys_fill_can_be_emptied(server):
+    def fill(at):
+        return client.call("Txn", success=[kv.RequestOp(request_put=kv.PutRequest(key=b"%030d" % number)) for number in range(at, at + 128)])
+
+    with mounted(server.data), memory_limit(server, 256 * MIB), connect(server.start()) as client:
+        stored = next(at for at in range(0, 10**7, 128) if refusal(lambda at=at: fill(at)))
+        assert stored > 200_000
+        deletions = (client.call("DeleteRange", key=b"%030d" % at, range_end=b"%030d" % (at + 1000)) for at in range(0, stored, 1000))
+        assert sum(deletion.deleted for deletion in deletions) == stored
+
+
 def test_old_log_files_on_tmpfs_do_not_fill_the_memory(server):
     with mounted(server.data), memory_limit(server, 256 * MIB), connect(server.start()) as client:
         for _ in range(400):

@@ -64,6 +64,14 @@ def test_a_full_member_sorts_or_refuses_and_can_be_emptied_and_filled_again(clie
     assert fill(client, value=b"v") > count // 2
 
 
+def test_a_member_that_long_keys_fill_deletes_a_thousand_at_a_time(client):
+    def long(number):
+        return name(number).ljust(3000, b"x")
+
+    count = next(number for number in itertools.count() if is_refused(client, "Put", key=long(number)))
+    assert sum(client.call("DeleteRange", key=long(at), range_end=long(at + 1000)).deleted for at in range(0, count, 1000)) == count
+
+
 def test_a_member_that_a_long_history_fills_can_be_compacted_after_a_restart(small, client):
     while not is_refused(client, "Txn", success=puts(range(128))):
         pass

@@ -20,6 +20,8 @@ struct KeyIndex: ~Copyable {
     /// Revisions in all histories.
     var supersededCount = 0
     private(set) var keyCount = 0
+    /// The lengths of all keys, deleted ones too.
+    private(set) var keyBytes: Int = 0
     /// During a restore: records that are not in the tree yet.
     var unordered: [KeySorter.Item] = []
     /// During a restore: a row has come after a later one of its key.
@@ -130,6 +132,7 @@ struct KeyIndex: ~Copyable {
 
     /// The caller has to set the revision.
     mutating func make(_ key: RawSpan) -> KeyRef {
+        keyBytes += key.byteCount
         let memory = unsafe arena.allocate(KeyRecord.headerBytes + key.byteCount)
         let record = unsafe memory.bindMemory(to: KeyRecord.self, capacity: 1)
         unsafe record.initialize(
@@ -145,6 +148,7 @@ struct KeyIndex: ~Copyable {
         table.remove(ref, hash(ref.key))
         tree.remove(ref)
         keyCount -= 1
+        keyBytes -= ref.key.byteCount
         free(ref)
     }
 

@@ -53,6 +53,14 @@ extension Store {
     /// The list of the revisions that a compaction drops, while it is sorted.
     package var compactionBytes: Int { 6 * index.supersededCount }
 
+    /// What deleting all keys adds to the database.
+    package var tombstoneBytes: Int { index.liveCount * (48 + index.keyBytes * 5 / 4 / max(1, index.keyCount)) }
+
+    /// For a deletion of so many keys of the average length.
+    package func deletionBytes(keys: Int) -> Int {
+        KeySample(count: index.keyCount, bytes: index.keyBytes).deletionBytes(keys: min(keys, index.liveCount))
+    }
+
     private static func deletedRanges(_ plan: borrowing TxnPlan, level: Int, in message: RawSpan) -> [(start: [UInt8], end: [UInt8])] {
         var ranges: [(start: [UInt8], end: [UInt8])] = []
         for index in plan.taken(level) {

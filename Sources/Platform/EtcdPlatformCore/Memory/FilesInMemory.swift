@@ -32,6 +32,8 @@ package enum FilesInMemory {
         return all.isEmpty || MemoryLimit.ofProcess.isOfShell ? [] : all
     }
 
+    package static var areCounted: Bool { !counted.isEmpty }
+
     static func bytes() -> Int {
         var total: Int = 0
         for directory in counted {

@@ -98,6 +98,8 @@ def test_a_member_on_tmpfs_refuses_writes_before_the_memory_is_full_and_can_be_e
         stored = next(number for number in range(256) if refusal(lambda number=number: client.call("Put", key=b"k%03d" % number, value=LARGE)))
         assert stored > 64
         assert memory(server) > stored * len(LARGE)
+        with pytest.raises(grpc.RpcError, match="its files are in memory"):
+            client.call("Defragment")
         revision = client.call("DeleteRange", key=b"k", range_end=b"l").header.revision
         client.call("Compact", revision=revision, physical=True)
         until(lambda: client.call("Put", key=b"again", value=LARGE), server.log_tail)

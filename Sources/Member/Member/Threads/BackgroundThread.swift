@@ -268,7 +268,7 @@ struct BackgroundThread: ~Copyable {
         switch waiting {
         case .job(let job):
             if case .snapshot = job { presentSnapshot = id }
-            if case .defragment = job { try bbolt?.giveWay(to: writer.sizes().inUse) }
+            if case .defragment = job { try prepareForCopy(bytes: writer.sizes().inUse) }
             if case .compact = job { try bbolt?.catchUp(with: writer) }
             running = try RunningJob(job, directory: directory, version: version, mapBytes: mapBytes, logger: logger)
         case .begun(let begun): running = begun
@@ -276,6 +276,15 @@ struct BackgroundThread: ~Copyable {
         running.noteBegin(in: metrics.disk)
         if case .defragment = running { defragmentation = DefragmentationLog(beginningIn: directory, logger) }
         return running
+    }
+
+    /// A full disk only fails the copy. Files in memory would get the process killed.
+    private mutating func prepareForCopy(bytes: Int64) throws(BackendError) {
+        try bbolt?.giveWay(to: bytes)
+        let memory: FreeMemory = MemoryBudget(.ofProcess).freeMemory
+        guard memory.holdsFiles, !memory.fitsWork(Int(bytes)) else { return }
+        let reason: String = "its files are in memory, and a copy needs \(1 + bytes >> 20) MiB. Delete keys and compact first; \(memory.shortageText)"
+        throw .system(path: directory, operation: "defragmentation", reason: reason)
     }
 
     /// Puts the job into `active` unless this slice is its last.

@@ -143,6 +143,9 @@ package struct Lessor: ~Copyable {
     /// A lease's keys are listed, and then deleted in one revision, as by a range deletion (`Store+DeletionCost`).
     private static func endingBytes(of key: RawSpan) -> Int { 200 + 4 * key.byteCount }
 
+    /// The memory that the end of this lease takes. Zero if it does not exist.
+    package func endingBytes(of id: LeaseID) -> Int { slots[id].map { leases[Int($0)].endingBytes } ?? 0 }
+
     /// The most memory that the end of one lease takes, or a little more. Looks at all leases only after a large one has shrunk by an eighth.
     package mutating func endingBytesMax() -> Int {
         guard largest.endingBytes > 256 << 10, leases[largest.slot].endingBytes < largest.endingBytes / 8 * 7 else { return largest.endingBytes }

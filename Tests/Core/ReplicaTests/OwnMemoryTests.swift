@@ -58,6 +58,32 @@ import Testing
         }
     }
 
+    @Test func `without a reserve, deletions stop until a compaction, and a large lease is not revoked`() throws {
+        var configuration = ReplicaConfiguration()
+        configuration.freeMemory.fitsWork = { $0 < 1_100_000 }
+        var member = try SingleMember.start(configuration)
+        member.send(.leaseGrant, Etcdserverpb.LeaseGrantRequest.with { ($0.id, $0.ttl) = (7, 600) })
+        for round in 0..<160 {
+            let puts = (0..<128).map { number in Etcdserverpb.RequestOp.with { $0.request = .requestPut(put("\(round % 2)/\(number)", "")) } }
+            member.send(.txn, Etcdserverpb.TxnRequest.with { $0.success = puts })
+        }
+        for number in 0..<6 { member.send(.put, Etcdserverpb.PutRequest.with { ($0.key, $0.lease) = (Array("l\(number)\(Self.value)".utf8), 7) }) }
+        func delete(_ number: Int) -> String {
+            let keys = (Array("l\(number)".utf8), Array("l\(number + 1)".utf8))
+            let ticket = member.send(.deleteRange, Etcdserverpb.DeleteRangeRequest.with { ($0.key, $0.rangeEnd) = keys })
+            return member.failure(ticket)?.text ?? ""
+        }
+        let revocation = member.send(.leaseRevoke, Etcdserverpb.LeaseRevokeRequest.with { $0.id = 7 })
+        let refusal = member.failure(revocation)?.text ?? ""
+        #expect(refusal.contains("delete the lease's keys first"))
+        let refused = (0..<6).map { delete($0).contains("compact, and then delete") }
+        #expect(refused == [false, false, false, false, true, true])
+        member.send(.compact, Etcdserverpb.CompactionRequest.with { $0.revision = 171 })
+        member.advance(.seconds(2))
+        let again = delete(4)
+        #expect(again == "")
+    }
+
     @Test func `keys are refused before the end of their lease would not fit, and accepted again after it`() throws {
         var configuration = ReplicaConfiguration()
         configuration.freeMemory.roomBeside = { 4_000_000 - $0 }

@@ -8,6 +8,8 @@ struct DataRoom {
     /// Until then, writes are refused without another measurement.
     private var fullUntil: Instant = .init(nanoseconds: .min)
 
+    private var deletedBytes: Int = 0
+
     /// What a key may add beyond its bytes: its record, its lease's entry, and the reserve for both.
     private static var bytesPerKey: Int { 512 }
     /// A smaller reserve fits into the memory that `MemoryBudget` keeps free anyway.
@@ -29,6 +31,14 @@ struct DataRoom {
         if room < 0 { fullUntil = now + retry } else { allowance = min(room / 8, 64 * Self.smallBytes) }
         return room >= 0
     }
+
+    /// Returns whether small deletions have added up to so much that the memory must be measured. That holds until `noteRoomForDeletions`.
+    mutating func isMeasurementDue(deleting bytes: Int) -> Bool {
+        deletedBytes = min(deletedBytes + max(bytes, Self.bytesPerKey), Self.smallBytes)
+        return deletedBytes == Self.smallBytes
+    }
+
+    mutating func noteRoomForDeletions() { deletedBytes = 0 }
 
     /// With every tick. Writes that other members have admitted use up the allowance too.
     mutating func note(revision: Int64) {

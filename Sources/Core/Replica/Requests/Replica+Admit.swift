@@ -161,7 +161,9 @@ extension Replica {
         let delete: Etcdserverpb.DeleteRangeRequest.View
         do throws(WireError) { delete = try .init(decoding: message) } catch { throw .malformed(error) }
         do throws(StoreError) { try RequestValidation.check(delete) } catch { throw CallError(error) }
-        try checkMemory(deletionBytes: state.store.deletionBytes(delete, in: message))
+        let bytes: Int = state.store.deletionBytes(delete, in: message)
+        try checkMemory(deletionBytes: bytes)
+        try checkRoom(forDeletion: bytes)
         try proposeWrite(message, field: RequestField.deleteRange, request, batch)
     }
 
@@ -214,6 +216,7 @@ extension Replica {
         if isPermitted {
             let deletionBytes: Int = state.store.deletionBytes(&state.plan, in: message, exactFromBytes: Self.largeWorkBytes)
             try checkMemory(deletionBytes: deletionBytes, valueBytes: state.store.keptValueBytes(state.plan, in: message))
+            if deletionBytes > 0 { try checkRoom(forDeletion: deletionBytes) }
         }
         if try checkQuotaOrProposeClaim(request, batch) { return }
         if !dataRoom.take(bytes: message.byteCount, keys: state.plan.operations.count) { try checkRoom(forTxn: message) }
@@ -253,7 +256,9 @@ extension Replica {
 
     private mutating func admitLeaseRevoke(_ request: Request, _ batch: RequestBatch) throws(CallError) {
         let message = batch.block.span.subscripted(request.range)
-        let encoded: Bytes = try decoded(Etcdserverpb.LeaseRevokeRequest.self, message).encoded()
+        let revocation: Etcdserverpb.LeaseRevokeRequest = try decoded(Etcdserverpb.LeaseRevokeRequest.self, message)
+        try checkMemory(state.lessor.endingBytes(of: LeaseID(revocation.id)), advice: "delete the lease's keys first, 1,000 at a time")
+        let encoded: Bytes = revocation.encoded()
         try propose(encoded.span, field: RequestField.leaseRevoke, request, batch)
     }
 

@@ -28,6 +28,17 @@ extension Replica {
         throw .noMemoryForRequest(bytes: bytes, advice: "use ignore_value on fewer keys at once", shortage: memory.shortageText)
     }
 
+    /// The reserve makes this pass, unless the member was filled under a higher limit. A deleted key takes more memory until it is compacted, so
+    /// deletions stop while a compaction still fits.
+    mutating func checkRoom(forDeletion bytes: Int) throws(CallError) {
+        guard dataRoom.isMeasurementDue(deleting: bytes) else { return }
+        let compactionBytes: Int = state.store.compactionBytes
+        if compactionBytes >= Self.largeWorkBytes / 16 {
+            try checkMemory(Self.largeWorkBytes + compactionBytes, advice: "compact, and then delete more keys")
+        }
+        dataRoom.noteRoomForDeletions()
+    }
+
     /// Before a long transaction is decoded.
     func checkShape(ofTxn message: RawSpan) throws(CallError) {
         let shape: TxnShape

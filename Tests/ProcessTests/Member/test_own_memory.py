@@ -81,6 +81,10 @@ def test_a_member_that_a_long_history_fills_can_be_compacted_after_a_restart(sma
         assert not is_refused(restarted, "Put", key=name(0))
 
 
+def test_roles_do_not_fill_the_memory(client):
+    assert any(is_refused(client, "RoleAdd", name=str(number).ljust(100_000, "x")) for number in range(1000))
+
+
 def test_a_lease_that_fills_the_member_can_end(client):
     lease = client.call("LeaseGrant", TTL=600).ID
     assert fill(client, lease=lease) > 20_000

@@ -12,6 +12,6 @@ enum GrowingRequest {
     static func addsData(_ method: RequestMethod, _ message: RawSpan) -> Bool {
         if method == .txn { return (try? TxnShape(message))?.hasPut ?? false }
         if method == .v2 { return ["PUT", "POST"].contains((try? Etcdserverpb.Request(decoding: message))?.method) }
-        return method == .put || method == .leaseGrant
+        return [.put, .leaseGrant, .userAdd, .roleAdd, .roleGrantPermission].contains(method)
     }
 }

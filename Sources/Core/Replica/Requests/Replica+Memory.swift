@@ -52,7 +52,7 @@ extension Replica {
     /// the present one, and upstream etcd 3.5 exchanges the v2 keys as a text.
     private mutating func reservedBytes() -> Int {
         let databaseBytes: Int = state.isV2TextNeeded ? 3 * state.v2.snapshotBytes : state.v2.treeBytes
-        let deletionBytes: Int = min(state.store.deletionBytes(keys: 1000), 3 * configuration.overlayBytesMax)
+        let deletionBytes: Int = 3 * min(state.store.deletionBytes(keys: 1000) / 3, configuration.overlayBytesMax)
         let fileBytes: Int = configuration.freeMemory.holdsFiles ? state.store.tombstoneBytes : 0
         return state.store.emptyingBytes + fileBytes + max(state.lessor.endingBytesMax(), databaseBytes, deletionBytes)
     }

@@ -198,12 +198,6 @@ def test_websockets(gateways):
             assert socket.receive() is None, side.label
 
 
-def test_websockets_of_other_sites(gateways):
-    """Browsers open them for every page that asks. The official etcd serves all."""
-    with WebSocket(gateways.pair.ours.server, "/v3/watch", {"Origin": "http://evil.example"}) as socket:
-        assert socket.status == 403
-
-
 def test_members_and_maintenance(gateways):
     ok, post = gateways.ok, gateways.post
     ok("/v3/cluster/member/list", own=["ID"])
@@ -316,5 +310,8 @@ def test_listed_origins_and_hosts():
                 pair.same(str(fields), *answers)
                 # With TLS the certificate protects a browser from other names for this address.
                 assert answers[0][0] == (421 if "evil" in host and not pair.ours.server.security else 200)
+        # Browsers open WebSockets for every page that asks. The official etcd serves all.
+        with WebSocket(pair.ours.server, "/v3/watch", {"Origin": "http://evil.example"}) as socket:
+            assert socket.status == 403
     finally:
         pair.close()

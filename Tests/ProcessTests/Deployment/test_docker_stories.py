@@ -136,6 +136,7 @@ def all_four_agree(engine, shell, compose):
         for port in (2379, 12379):
             for field, status in (("Origin: http://localhost:8000", "403"), ("Host: rebound.example", "421"), (f"Host: {PROJECT}-proxy-1", "200")):
                 words = ["--silent", "--noproxy", "*", "--output", "/dev/null", "--write-out", "%{http_code}", "--header", field]
+                words += ["--user-agent", "Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0"] * (status == "421")
                 assert engine.do("curl", *words, "--json", '{"key": "YQ=="}', f"http://127.0.0.1:{port}/v3/kv/range") == status
             assert "<!doctype html>" in engine.do("curl", "--silent", "--fail", "--noproxy", "*", f"http://127.0.0.1:{port}/ui/").lower()
     return True

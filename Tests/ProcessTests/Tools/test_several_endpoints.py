@@ -71,6 +71,9 @@ def test_a_snapshot_and_a_move_of_the_leader_pass_over_endpoints_that_are_of_no_
 
 def test_a_snapshot_of_fenced_members_fails_with_their_reason(three, tmp_path):
     first, *old = three.members
+    # Members without any data would wait instead.
+    first.put(b"k", b"v")
+    three.same_hash()
     kill(three.members)
     first.flags.append(FORCE)
     first.start().put(b"k", b"forced")

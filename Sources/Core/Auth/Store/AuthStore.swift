@@ -78,6 +78,17 @@ package struct AuthStore: Sendable {
     /// There is no role, and no user except `root`.
     package var hasOnlyRoot: Bool { roles.count == 0 && users.names.allSatisfy { $0 == Self.rootName } }
 
+    /// About the memory of the users and roles. It takes time in proportion to their number and to the permissions.
+    package func rowBytes() -> Int {
+        var bytes: Int = 0
+        for position in users.indices { bytes += 256 + 2 * users.names[position].count }
+        for position in roles.indices {
+            bytes += 128 + 2 * roles.names[position].count
+            for permission in roles[position].keyPermission { bytes += 128 + permission.key.count + permission.rangeEnd.count }
+        }
+        return bytes
+    }
+
     /// Writes what etcd stores in every new database.
     package func completeRows(in backend: inout Backend) {
         guard backend.value(.auth, key: Self.revisionKey) == nil else { return }

@@ -84,6 +84,7 @@ extension Replica {
 
     mutating func admitUserCall(_ request: Request, _ batch: RequestBatch, into effects: inout Effects) throws(CallError) {
         typealias Messages = Etcdserverpb
+        if [.userAdd, .roleAdd, .roleGrantPermission].contains(request.method), !dataRoom.take(bytes: request.range.count) { try checkRoomForData() }
         switch request.method {
         case .authEnable: try admitChange(Messages.AuthEnableRequest.self, field: .authEnable, request, batch)
         case .authDisable where state.demandsLogin:

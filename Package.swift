@@ -152,7 +152,7 @@ let modules: [(layer: Int, optimization: Optimization, name: String, dependencie
         ["EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "EtcdHTTP", "CommandLine", "Cluster", "StoreV2", "Service", "Replica", "APIV2"]
     ),
     (
-        11, .none, "BackupService",
+        11, .size, "BackupService",
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Service", "Offline", "Archives",
             "Restoration", "CEtcdOpenSSL", "CEtcdSystem",

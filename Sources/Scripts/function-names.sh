@@ -18,7 +18,7 @@ c++filt --no-params <"$work/swift" >"$work/readable"
 # The compiler's accessors and helpers for types get no name. They return at once, and their names would take 3 % of the file.
 generated='type metadata accessor|(lazy protocol|base) witness table accessor|associated (type|conformance)|variable initialization expression'
 generated="$generated|(assign|initialize|initializeBuffer)With|(get|store|destructiveInject)EnumTag|destructiveProjectEnumData"
-generated="$generated|instantiation function"
+generated="$generated|instantiation function|outlined |destroy for |dispatch thunk "
 paste -d ' ' "$work/kept" "$work/readable" | tr -d '#' | grep -vE "^[^ ]+ ($generated)" >"$work/renamed"
 cut -d ' ' -f 1 "$work/renamed" >"$work/named"
 

@@ -10,6 +10,9 @@ package struct TransportSecurity: Sendable, Equatable {
     package var authoritiesFile: String?
     package var revocationsFile: String?
     package var requiresClientCertificate = false
+    /// The files are those that `etcd-admin` has made. A client then needs no certificate unless one is required, and one that it shows names
+    /// its user. See also `TLSSettings.checksOpenConnections`.
+    package var hasOwnAuthority: Bool = false
     package var allowedNames: [String] = []
     package var allowedHosts: [String] = []
     /// See `TLSSettings.clientAuthoritiesFile`.
@@ -32,7 +35,8 @@ package struct TransportSecurity: Sendable, Equatable {
         guard settings.verifiesPeer else { return settings }
         setRules(&settings)
         settings.checksClientAddress = checksClientAddress
-        settings.namesUsers = requiresClientCertificate
+        settings.namesUsers = requiresClientCertificate || hasOwnAuthority
+        settings.admitsAnonymous = hasOwnAuthority && !requiresClientCertificate
         return settings
     }
 
@@ -50,6 +54,7 @@ package struct TransportSecurity: Sendable, Equatable {
 
     private func setRules(_ settings: inout TLSSettings) {
         settings.authoritiesFile = authoritiesFile
+        settings.checksOpenConnections = hasOwnAuthority
         settings.allowedNames = allowedNames
         settings.allowedHosts = allowedHosts
         settings.revocationsFile = revocationsFile

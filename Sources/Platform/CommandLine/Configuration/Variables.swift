@@ -7,6 +7,9 @@ package struct Variables {
 
     package init(_ list: [(name: String, value: String)]) { values = Dictionary(list.map { ($0.name, $0.value) }) { $1 } }
 
+    /// The variables of a file, as `--environment-file` reads it, take the place of these.
+    package mutating func take(file path: String) throws(UsageError) { values.merge(try EnvironmentFile(path: path).variables) { $1 } }
+
     var list: [(name: String, value: String)] { names.map { ($0, values[$0] ?? "") } }
     /// Sorted, with those of empty variables.
     package var names: [String] { values.keys.ordered() }

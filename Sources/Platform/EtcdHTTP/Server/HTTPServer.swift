@@ -291,6 +291,9 @@ package final class HTTPServer: TurnHandler, TimerHandler {
     /// Whose call or request this is. Nil when it is over.
     package func client(of stream: StreamHandle) -> ConnectedClient? { self.stream(stream)?.connection?.client }
 
+    /// See `ByteStream.certificateOwner`.
+    package func certificateOwner(_ handle: StreamHandle) -> CertificateOwner? { stream(handle)?.connection?.stream.certificateOwner }
+
     /// `ConnectedClient.address`; empty when the stream is over.
     package func clientAddress(_ stream: StreamHandle) -> Bytes { client(of: stream)?.address ?? Bytes() }
 

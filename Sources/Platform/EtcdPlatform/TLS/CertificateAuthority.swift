@@ -16,7 +16,7 @@ package struct CertificateAuthority {
         case unpaired = "the one before does not fit its key"
     }
 
-    private static let days: Int32 = 3650
+    static let days: Int32 = 3650
     /// A certificate that ends sooner is replaced.
     package static let renewalDays: Int64 = 30
 
@@ -39,10 +39,7 @@ package struct CertificateAuthority {
             try identity.write(
                 CertificateDraft(
                     subject: [("O", "etcd"), ("CN", "etcd authority")], hosts: [], days: days,
-                    extensions: [
-                        (NID_basic_constraints, "critical,CA:TRUE"), (NID_key_usage, "critical,keyCertSign,cRLSign"),
-                        (NID_subject_key_identifier, "hash"),
-                    ], backdatedSeconds: backdatedSeconds), passphrase: try KeyPassphrase.first())
+                    extensions: CertificateDraft.ofAuthority, backdatedSeconds: backdatedSeconds), passphrase: try KeyPassphrase.first())
         }
         OpenSSL.start()
         let (certificate, key) = try identity.read()
@@ -52,12 +49,12 @@ package struct CertificateAuthority {
         return (CertificateAuthority(certificate: certificate, key: key), isNew)
     }
 
-    private static func fit(_ certificate: OpenSSLObject, _ key: OpenSSLObject) -> Bool {
+    static func fit(_ certificate: OpenSSLObject, _ key: OpenSSLObject) -> Bool {
         defer { ERR_clear_error() }
         return unsafe X509_check_private_key(certificate.pointer, key.pointer) == 1
     }
 
-    /// Sees to it that the files hold a certificate with this name that is valid for the hosts. Members are servers and clients of each other.
+    /// Sees to it that the files hold a certificate with this name that is valid for the hosts.
     /// Nil: they did already.
     package func issue(_ identity: TLSSettings.Identity, name: String, hosts: [String], days: UInt64, backdatedSeconds: Int = 0) throws(TLSError)
         -> Reason?
@@ -66,11 +63,7 @@ package struct CertificateAuthority {
         try identity.write(
             CertificateDraft(
                 subject: [("CN", name)], hosts: hosts, days: Int32(clamping: days),
-                extensions: [
-                    (NID_basic_constraints, "critical,CA:FALSE"), (NID_key_usage, "critical,digitalSignature"),
-                    (NID_ext_key_usage, hosts.isEmpty ? "clientAuth" : "serverAuth,clientAuth"),
-                    (NID_subject_key_identifier, "hash"), (NID_authority_key_identifier, "keyid:always"),
-                ], backdatedSeconds: backdatedSeconds), issuer: self, passphrase: try KeyPassphrase.first())
+                extensions: CertificateDraft.ofLeaf(isServer: !hosts.isEmpty), backdatedSeconds: backdatedSeconds), issuer: self, passphrase: try KeyPassphrase.first())
         return reason
     }
 

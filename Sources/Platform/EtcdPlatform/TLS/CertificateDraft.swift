@@ -15,6 +15,21 @@ struct CertificateDraft {
     var strength = Strength.p256
     /// The validity begins this long ago, for machines whose clocks are behind.
     var backdatedSeconds: Int = 0
+    /// Of validity, in addition to `days`.
+    var seconds: Int = 0
+
+    static var ofAuthority: [(kind: Int32, value: String)] {
+        [(NID_basic_constraints, "critical,CA:TRUE"), (NID_key_usage, "critical,keyCertSign,cRLSign"), (NID_subject_key_identifier, "hash")]
+    }
+
+    /// Members are servers and clients of each other.
+    static func ofLeaf(isServer: Bool) -> [(kind: Int32, value: String)] {
+        [
+            (NID_basic_constraints, "critical,CA:FALSE"), (NID_key_usage, "critical,digitalSignature"),
+            (NID_ext_key_usage, isServer ? "serverAuth,clientAuth" : "clientAuth"),
+            (NID_subject_key_identifier, "hash"), (NID_authority_key_identifier, "keyid:always"),
+        ]
+    }
 
     /// Signed by `issuer`; nil: by itself. Returns nil if the library has refused; it then has an error for that.
     func make(issuer: CertificateAuthority? = nil) -> (certificate: OpenSSLObject, key: OpenSSLObject)? {
@@ -40,7 +55,7 @@ struct CertificateDraft {
         let isNamed =
             unsafe X509_set_version(made, 2) == 1 && BN_to_ASN1_INTEGER(number.pointer, X509_get_serialNumber(made)) != nil
             && X509_gmtime_adj(X509_getm_notBefore(made), -backdatedSeconds) != nil
-            && X509_time_adj_ex(X509_getm_notAfter(made), days, 0, nil) != nil
+            && X509_time_adj_ex(X509_getm_notAfter(made), days, seconds, nil) != nil
             && subject.allSatisfy { unsafe X509_NAME_add_entry_by_txt(name, $0.field, COPENSSL_ASCII, $0.value, -1, -1, 0) == 1 }
             && X509_set_issuer_name(made, X509_get_subject_name(issuer)) == 1
         guard isNamed else { return false }

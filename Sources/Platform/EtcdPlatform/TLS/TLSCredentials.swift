@@ -119,6 +119,9 @@ package final class TLSCredentials: Sendable {
         _ = try? current()
     }
 
+    /// Looks at the files now.
+    package func reload() { use(state.withLock { $0.settings }) }
+
     /// There is an own certificate.
     package var hasIdentity: Bool { state.withLock { $0.settings.identity != nil } }
 

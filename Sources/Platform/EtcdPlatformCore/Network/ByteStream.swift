@@ -105,6 +105,9 @@ package struct ByteStream: ~Copyable {
     /// The user that the other side has proved to be by its certificate; empty when it has not, or when certificates name no users.
     package var userName: String { layer?.userName ?? "" }
 
+    /// Nil unless the other side has shown a certificate, and the connection keeps it (`TLSSettings.checksOpenConnections`).
+    package var certificateOwner: CertificateOwner? { (layer as? TLSLayer)?.certificateOwner }
+
     /// Ends both directions. Harmless when done before.
     package mutating func close() {
         guard descriptor >= 0 else { return }

@@ -1,4 +1,5 @@
 import CEtcdOpenSSL
+import EtcdBase
 
 /// What stands between `-----BEGIN …-----` and `-----END …-----` in a file (RFC 7468).
 package struct PEMSection {
@@ -32,6 +33,16 @@ package struct PEMSection {
             }
         }
         return blocks
+    }
+
+    /// Without its headers.
+    package var text: String {
+        let lines: [String] = stride(from: 0, to: contents.count, by: 48).map { start in
+            var line: ByteBuffer = .init()
+            Base64.encode(Array(contents[start...].prefix(48)), into: &line)
+            return String(decoding: line.span.array, as: UTF8.self)
+        }
+        return (["-----BEGIN \(label)-----"] + lines + ["-----END \(label)-----\n"]).joined(separator: "\n")
     }
 
     private static func isBlank(_ byte: UInt8) -> Bool { byte == 0x20 || byte == 0x09 }

@@ -21,6 +21,8 @@ package final class TLSContext: @unchecked Sendable {
     private let trusted: CertificatePool
     private let revocations: [OpenSSLObject]
     private let memberRule: MemberCertificateRule?
+    /// `TrustedAuthorities.version` before the files were read.
+    let trustVersion: Int = TrustedAuthorities.version
     /// When the own certificate expires; nil without one. By the monotonic clock.
     package let expiry: Instant?
     /// The subject of the own certificate.
@@ -54,7 +56,8 @@ package final class TLSContext: @unchecked Sendable {
         trusted = CertificatePool(authorities)
         memberRule = try TLSContext.memberRule(settings, role, authorities)
         if settings.verifiesPeer {
-            unsafe SSL_CTX_set_verify(context, role == .server ? SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT : SSL_VERIFY_PEER, nil)
+            let isDemanded: Bool = role == .server && !settings.admitsAnonymous
+            unsafe SSL_CTX_set_verify(context, isDemanded ? SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT : SSL_VERIFY_PEER, nil)
         }
         unsafe SSL_CTX_set_cert_verify_callback(context, { store, _ in unsafe TLSLayer.judge(store) }, nil)
         revocations = try settings.revocationsFile.map { path throws(TLSError) in try CertificateFile(path).revocations() } ?? []

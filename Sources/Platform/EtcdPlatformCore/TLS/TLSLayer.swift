@@ -39,6 +39,9 @@ package final class TLSLayer: ByteStreamLayer {
     /// The other side's own certificate, from when `judge` has accepted it to the end of the handshake.
     private var accepted: Certificate?
     private var peerName = ""
+    /// With `TLSSettings.checksOpenConnections`: the other side's certificate.
+    private var kept: Certificate?
+    private var trustVersion: Int = 0
     private var callAgain: () -> Void = {}
     /// Is kept until the end, because it must not be released while it calls.
     private var addressCheck: AnyObject?
@@ -184,14 +187,25 @@ package final class TLSLayer: ByteStreamLayer {
     private func isOpen() -> Bool {
         socket.allowReads()
         switch state {
-        case .open: return true
-        case .handshaking: return shakeHands()
+        case .open: return kept == nil || isStillTrusted()
+        case .handshaking: return shakeHands() && (kept == nil || isStillTrusted())
         case .checkingAddress:
             // No event is waited for now, so that this call means that the connection is broken.
             end("EOF")
             return false
         case .ended: return false
         }
+    }
+
+    private func isStillTrusted() -> Bool {
+        let version: Int = TrustedAuthorities.version
+        guard version != trustVersion, let kept else { return true }
+        trustVersion = version
+        if TrustedAuthorities.haveSigned(kept) { return true }
+        end("tls: the CA of the other side's certificate is no longer trusted")
+        // A writer would not notice the end.
+        _ = shutdown(descriptor, Int32(SHUT_RDWR))
+        return false
     }
 
     private func shakeHands() -> Bool {
@@ -234,6 +248,7 @@ package final class TLSLayer: ByteStreamLayer {
     private func admits() -> Bool {
         state = .open
         guard context.settings.verifiesPeer else { return true }
+        if context.settings.admitsAnonymous, unsafe SSL_get0_peer_certificate(session) == nil { return true }
         // A resumed session brings the certificate of the first handshake, judged by the same rules. Only time has passed.
         let isResumed = unsafe SSL_session_reused(session) == 1
         if isResumed, let found = unsafe SSL_get0_peer_certificate(session) { accepted = try? unsafe Certificate(found) }
@@ -242,6 +257,7 @@ package final class TLSLayer: ByteStreamLayer {
             return false
         }
         peerName = certificate.commonName
+        if context.settings.checksOpenConnections { (kept, trustVersion) = (certificate, context.trustVersion) }
         guard context.settings.checksClientAddress else { return true }
         guard let address = Socket.peerAddress(descriptor) else {
             // A connection that was reset has no address any more. What it has sent must not be read without the comparison.
@@ -273,6 +289,8 @@ package final class TLSLayer: ByteStreamLayer {
         guard context.settings.namesUsers, case .open = state else { return "" }
         return peerName
     }
+
+    package var certificateOwner: CertificateOwner? { kept.map(CertificateOwner.init) }
 
     /// Is called by OpenSSL during the handshake, in place of its own verification of the other side's certificates. Returns 1 to go on.
     static func judge(_ store: OpaquePointer?) -> Int32 {

@@ -41,6 +41,10 @@ package struct TLSSettings: Sendable, Equatable {
     package var checksClientAddress = false
     /// A server: the common name in a client's certificate is the name of its user.
     package var namesUsers = false
+    /// A server that `verifiesPeer`: a client may also come without any certificate.
+    package var admitsAnonymous: Bool = false
+    /// A connection keeps the other side's certificate, and ends when `TrustedAuthorities` no longer has its CA.
+    package var checksOpenConnections: Bool = false
 
     /// For TLS 1.2, by their names in the RFCs, the best first; empty: the secure ones. The ciphers of TLS 1.3 are fixed.
     package var cipherSuites: [String] = []

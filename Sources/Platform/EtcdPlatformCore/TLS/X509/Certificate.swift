@@ -74,7 +74,7 @@ package final class Certificate {
     package var secondsLeft: Int64 { notAfter.seconds - Clock.wallNanoseconds / 1_000_000_000 }
 
     /// Whether the key of `authority` has made the signature. Says nothing about whether it may.
-    func isSigned(by authority: Certificate) -> Bool {
+    package func isSigned(by authority: Certificate) -> Bool {
         defer { ERR_clear_error() }
         guard let own = decoded ?? .certificate(encoded), let other = authority.decoded ?? .certificate(authority.encoded) else { return false }
         return withExtendedLifetime((own, other)) {

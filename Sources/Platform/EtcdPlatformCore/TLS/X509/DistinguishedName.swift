@@ -29,6 +29,8 @@ struct DistinguishedName {
     /// The last one if there are several, as in Go; empty if there is none.
     var commonName: String { attributes.last { $0.kind == Self.commonName }?.value ?? "" }
 
+    var unit: String { attributes.last { $0.kind == ObjectID(2, 5, 4, 11) }?.value ?? "" }
+
     /// As in `O = etcd, CN = m1`. Control characters are left out, because this goes to logs and terminals.
     var text: String {
         let whole = attributes.map { "\(Self.abbreviations[$0.kind] ?? $0.kind.description) = \($0.value)" }.joined(separator: ", ")

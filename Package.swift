@@ -155,7 +155,7 @@ let modules: [(layer: Int, optimization: Optimization, name: String, dependencie
         11, .size, "BackupService",
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Service", "Offline", "Archives",
-            "Restoration", "CEtcdOpenSSL", "CEtcdSystem",
+            "MemberFlags", "Restoration", "CEtcdOpenSSL", "CEtcdSystem",
         ]
     ),
     (
@@ -169,7 +169,8 @@ let modules: [(layer: Int, optimization: Optimization, name: String, dependencie
         12, .none, "MemberStart",
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdHTTP", "CommandLine", "MVCC", "Cluster", "Auth", "StoreV2",
-            "DataFiles", "MemberFlags", "Service", "StateMachine", "Safeguards", "Replica", "Discovery", "Peer", "MemberPages", "Pods", "CEtcdSystem",
+            "DataFiles", "MemberFlags", "Service", "StateMachine", "Safeguards", "Replica", "Discovery", "Peer", "MemberPages", "Pods",
+            "EtcdClientCore", "CEtcdSystem",
         ]
     ),
     (
@@ -177,7 +178,7 @@ let modules: [(layer: Int, optimization: Optimization, name: String, dependencie
         [
             "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "EtcdCoordination", "EtcdHTTP", "CommandLine", "Kubernetes", "EtcdClientCore",
             "MemberFlags", "MVCC", "DataFiles", "Archives", "Offline", "EtcdutlCommands", "StoreV2", "Gateway", "Service", "APIV2", "Doctor",
-            "Console", "Exports", "EtcdctlCore", "Restoration", "CEtcdSystem",
+            "Console", "Exports", "EtcdctlCore", "Restoration", "BackupService", "CEtcdSystem",
         ]
     ),
     (

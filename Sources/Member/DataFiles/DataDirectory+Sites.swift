@@ -22,7 +22,26 @@ extension DataDirectory {
 
     /// For a directory that a restore builds.
     package static func write(_ descent: Sitepb.Descent, inMember member: String) throws(FileError) {
-        let content: Bytes = Sitepb.Memory.with { $0.descent = descent }.encoded()
+        try write(Sitepb.Memory.with { $0.descent = descent }, inMember: member)
+    }
+
+    /// For data that is put back: the history with this fingerprint does not fence it. No member may run in `member`.
+    package static func overrule(_ fingerprint: UInt64, inMember member: String) throws(FileError) {
+        var memory: Sitepb.Memory = .init()
+        if Files.stamp(siteMemoryFile(inMember: member)) != nil {
+            guard let stored = try readMemory(siteMemoryFile(inMember: member)) else { return }
+            memory = stored
+        }
+        memory.overruledRivals = (memory.overruledRivals.filter { $0 != fingerprint } + [fingerprint]).suffix(16)
+        if memory.supersededAt != 0, memory.fencedBecause.isEmpty, memory.fencedBy.allSatisfy({ $0.fingerprint == fingerprint }) {
+            (memory.supersededAt, memory.sharedRevision, memory.fencedBy) = (0, 0, [])
+            try Files.removeTree(member + "/wal/fenced")
+        }
+        try write(memory, inMember: member)
+    }
+
+    private static func write(_ memory: Sitepb.Memory, inMember member: String) throws(FileError) {
+        let content: Bytes = memory.encoded()
         try Files.replace(siteMemoryFile(inMember: member), with: Bytes(sealed(content.span.array)))
     }
 

@@ -97,8 +97,9 @@ package enum EtcdProgram {
         MemoryLimit.adopt(logger)
         FilesInMemory.count(in: [flags.dataDirectory + "/member/snap", flags.walDirectory ?? flags.dataDirectory + "/member/wal"])
         do throws(StartError) {
+            try SetupWait(flags: flags, logger: logger).run()
             let flags: EtcdConfiguration = try AdditionWait(flags: flags, logger: logger).run()
-            try RestoreWatch.begin(flags.dataDirectory, logger)
+            try RestoreWatch.begin(flags.dataDirectory, startsAgain: flags.awaitsSetup, logger)
             let pod: PodLink? = try PodLink(flags, logger: logger)
             let member = try Member(pod?.awaitAdmission() ?? flags, logger: logger, pod: pod) { () throws(UsageError) in
                 guard case .serve(let flags, _) = try read(arguments) else { return flags }

@@ -66,6 +66,8 @@ package final class Member {
     /// Nil outside a StatefulSet.
     private let pod: PodLink?
     private var podUpdates: SignsOfLife?
+    /// Nil unless `etcd-admin` has set this member up.
+    private var agent: MachineAgent?
 
     package typealias SettingsSource = () throws(UsageError) -> EtcdConfiguration
 
@@ -121,6 +123,8 @@ package final class Member {
         if processors > 1 { for own in clients.map(\.loop) + [peerLoop] { own.pollTime = flags.busyPollTime } }
         if !flags.sharesTurns { for own in clients.map(\.loop) + [peerLoop] { own.keepTurns() } }
         let peers = try start(found, connections, status, security.dialer)
+        agent = try startAgent(found, status)
+        peers.agent = agent
         keepPodInformed(of: status, peers.transport, cluster: found.clusterID, id: found.memberID)
         do throws(SystemError) {
             for listener in peerListeners {
@@ -393,6 +397,7 @@ package final class Member {
         isReady = true
         logger.info("ready to serve client requests")
         service.tell(.ready)
+        agent?.noteReady()
         beginSignsOfLife()
         memoryReturn = MemoryReturn(on: loop)
         let traffic: [(String, [TransportURL])] =

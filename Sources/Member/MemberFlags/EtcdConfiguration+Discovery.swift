@@ -92,8 +92,9 @@ extension EtcdConfiguration {
         let mustBootstrap: Bool = flags.isSet("initial-cluster-state") && initialClusterState == .new
         let joinsByList: Bool = ways == ["initial-cluster"] && !mustBootstrap
         joinsWhenAdded = flags.bool("join-when-added") && joinsByList
+        awaitsSetup = flags.bool("join-when-added") && ways.isEmpty && !flags.isSet("name") && !flags.isSet("initial-advertise-peer-urls")
         // This is no error, since a user's Compose file may give our fourth member another way to join.
-        if flags.bool("join-when-added"), !joinsByList {
+        if flags.bool("join-when-added"), !joinsByList, !awaitsSetup {
             notes.append("\(flags.describe("join-when-added")) has no effect without --initial-cluster, or with --initial-cluster-state=new")
         }
         if !flags.text("join-stateful-set").isEmpty, flags.list("join").isEmpty {

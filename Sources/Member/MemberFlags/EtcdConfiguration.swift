@@ -161,6 +161,10 @@ package struct EtcdConfiguration: Sendable {
 
     package var enableGRPCGateway = true
     package var enablePprof: Bool = false
+    /// Nil unless `etcd-admin init` or `join` has set this member up.
+    package var credentials: MachineCredentials?
+    /// The member neither founds a cluster nor joins one by itself. It waits until `etcd-admin` has given it credentials and data.
+    package var awaitsSetup: Bool = false
     package var logsInJSONByCertificate = false
     /// `--cors` and `--host-whitelist` as they were given: empty by default, and with their stars.
     package var corsOrigins: [String] = []

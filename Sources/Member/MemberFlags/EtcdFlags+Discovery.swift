@@ -20,7 +20,8 @@ extension EtcdFlags {
         .init(
             "join-when-added", .bool, "false", section,
             "Instead of failing, wait until another member in --initial-cluster reports that this member has been added. If --initial-cluster-state "
-                + "is not set, the members in --initial-cluster bootstrap the cluster, and any other member waits. Only in etcd-swift."),
+                + "is not set, the members in --initial-cluster bootstrap the cluster, and any other member waits. A member without a name and "
+                + "addresses waits for etcd-admin init or join. Only in etcd-swift."),
         .init(
             "discovery-srv", .string, "", section,
             "Domain whose DNS records list the members: _etcd-server-ssl._tcp for members with TLS, _etcd-server._tcp for others."),

@@ -13,11 +13,13 @@ package enum EtcdInvocation: Sendable {
     package init(arguments: [String], environment: [(name: String, value: String)], program: String? = nil, root: String = "") throws(UsageError) {
         var bitnami = BitnamiSettings(root: root, program: program)
         var rootPassword: RootPassword?
+        var credentials: MachineCredentials?
         var settings = try EtcdFlags.set.parse(arguments, environment: environment) { variables, settings throws(UsageError) in
             if let compose = ComposeEnvironment(variables) {
                 variables = compose.ofMember
                 for warning in compose.warnings { settings.warn(warning) }
             }
+            credentials = try EtcdConfiguration.credentials(completing: &variables, settings)
             rootPassword = try RootPassword(variables)
             // An empty variable in an environment file does not take the password away.
             if rootPassword == nil { rootPassword = try RootPassword(Variables(environment)) }
@@ -35,6 +37,7 @@ package enum EtcdInvocation: Sendable {
             try bitnami.complete(&settings, of: EtcdFlags.set)
             var configuration = try EtcdConfiguration(settings)
             (configuration.rootPassword, configuration.imageNote) = (rootPassword, bitnami.note)
+            if let credentials { configuration.take(credentials) }
             configuration.isInCompatImage = bitnami.isCompatImage
             self = .serve(configuration, warnings: settings.warnings + configuration.warnings + EtcdInvocation.replacedValues(settings))
         }

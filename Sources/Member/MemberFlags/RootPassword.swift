@@ -15,6 +15,17 @@ package struct RootPassword: Sendable, Equatable, CustomStringConvertible {
 
     package var description: String { origin }
 
+    /// For a member that always demands a login. After the founding, only a restored snapshot can lack root's password. Root then gets a random
+    /// one, and logs in with its certificate.
+    package init?(_ credentials: MachineCredentials) {
+        guard !credentials.settings.isInsecure else { return nil }
+        let first: [UInt8] = (try? Files.read(credentials.foundingFile, bytesMax: 1 << 16).array) ?? []
+        (bytes, origin) = (first.isEmpty ? Array(Self.random().utf8) : first, credentials.path)
+    }
+
+    /// 160 random bits, as text that needs no quotes.
+    package static func random() -> String { Entropy.bytes(32).map { String($0 % 32, radix: 32) }.joined() }
+
     /// Nil if neither variable has a value. The file wins, as in the bitnami image.
     init?(_ variables: Variables) throws(UsageError) {
         if let path = variables[Self.fileVariable] {

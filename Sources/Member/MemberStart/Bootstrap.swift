@@ -144,6 +144,7 @@ package struct Bootstrap<Peers: RemotePeers> {
             throw StartError(
                 "--force-new-cluster: --data-dir \(directory.path) holds no data to make a cluster of; check the path, or leave the flag out")
         }
+        guard !flags.awaitsSetup else { throw StartError("\(directory.path) has lost its log while this member started") }
         try directory.removeSiteMemory()
         if case .cluster(let running) = flags.discovery { return try enter(running, directory, walDirectory, now: now) }
         if flags.discovery != nil {
@@ -198,7 +199,9 @@ package struct Bootstrap<Peers: RemotePeers> {
     private func refuseSecondBootstrap(of cluster: InitialCluster, by answers: [FoundingCheck.Answer]) throws(StartError) -> [String] {
         var others: [String] = []
         for answer in answers {
-            switch FoundingCheck.judge(me: cluster.me, cluster: cluster.id, dataDirectory: flags.dataDirectory, answer) {
+            switch FoundingCheck.judge(
+                me: cluster.me, cluster: cluster.id, dataDirectory: flags.dataDirectory, waitsForAddition: flags.joinsWhenAdded, answer)
+            {
             case .sameFounding: break
             case .otherCluster(let text): others.append(text)
             case .refusal(let text): throw StartError(RemoteCluster.twin(at: cluster.me.peerURLs, peers) ?? text)

@@ -57,6 +57,8 @@ package struct MemberSecurity {
         return kept
     }
 
+    var all: [TLSCredentials] { [clients, peers, dialing].compactMap { $0 } }
+
     /// The flags whose latest values are not in force, or not everywhere, because files cannot be used.
     package var rejectedFlags: Set<String> {
         var names: Set<String> = []

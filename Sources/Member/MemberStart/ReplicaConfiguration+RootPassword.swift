@@ -9,7 +9,7 @@ extension ReplicaConfiguration {
     /// With the hash of the root password, which takes long and is therefore computed once.
     package init(starting flags: EtcdConfiguration, logger: Logger) throws(StartError) {
         self.init(flags)
-        guard let password = flags.rootPassword else { return }
+        guard let password = flags.rootPassword ?? flags.credentials.flatMap({ RootPassword($0) }) else { return }
         rootPasswordHash = try password.hash(cost: flags.bcryptCost, lengthMin: flags.minPasswordLength, logger: logger)
         logger.info("a root password is set: every client needs a login", ["from": .string(password.origin)])
     }

@@ -16,34 +16,37 @@ package enum RestoreWatch {
     /// Whether the member starts again after the signal that it has just got. True only once: a further signal is a user's.
     package static func takeRestart() -> Bool { wantsRestart.exchange(false, ordering: .acquiringAndReleasing) }
 
-    /// Returns when the member may open `dataDirectory`.
-    package static func begin(_ dataDirectory: String, _ logger: Logger) throws(StartError) {
+    /// Returns when the member may open `dataDirectory`. `startsAgain`: by itself, also outside a container.
+    package static func begin(_ dataDirectory: String, startsAgain: Bool, _ logger: Logger) throws(StartError) {
         let marks = RestoreMarks(dataDirectory)
-        do { try waitForEnd(marks, logger) } catch { throw StartError("\(error)") }
+        do { try waitForEnd(marks, startsAgain, logger) } catch { throw StartError("\(error)") }
         if let kept = marks.unfinishedRestore {
             throw StartError(
                 "a restore was interrupted while it replaced the members' data (\(marks.replacingFile)), so that they may not belong together. "
                     + "Run the same command of etcd-admin again; the earlier data is kept under the name \(kept)")
         }
-        do throws(SystemError) { try Thread.start(name: "restore-watch", stackBytes: 256 << 10) { watch(marks, logger) }.detach() } catch {
+        do throws(SystemError) { try Thread.start(name: "restore-watch", stackBytes: 256 << 10) { watch(marks, startsAgain, logger) }.detach() } catch
+        {
             throw StartError("\(error)")
         }
     }
 
-    private static func waitForEnd(_ marks: RestoreMarks, _ logger: Logger) throws {
+    private static func waitForEnd(_ marks: RestoreMarks, _ startsAgain: Bool, _ logger: Logger) throws {
         guard marks.isStopRequested else { return }
         logger.info("a restore is in progress; this member starts when it is over", ["data-dir": .string(marks.dataDirectory)])
         let loop = try EventLoop()
         let signals = try FounderSearch.endOnSignal(loop, logger)
         defer { signals.cancel() }
         while marks.isStopRequested { loop.pause(.milliseconds(100)) }
+        // `etcd-admin join` may have changed the settings.
+        if startsAgain { ProcessRestart.startAgainOrExit(logger) }
     }
 
-    private static func watch(_ marks: RestoreMarks, _ logger: Logger) {
+    private static func watch(_ marks: RestoreMarks, _ startsAgain: Bool, _ logger: Logger) {
         let waker = Waker()
         while !marks.isStopRequested { waker.park(until: Clock.now.nextWholeSecond) }
         logger.warn("a restore needs the data directory; this member stops", ["data-dir": .string(marks.dataDirectory)])
-        if getpid() == 1 {
+        if startsAgain || getpid() == 1 {
             wantsRestart.store(true, ordering: .releasing)
             marks.promiseReturn()
         }

@@ -16,6 +16,7 @@ final class WaitNotice: GRPCService {
         let registry: MetricsRegistry = MetricsRegistry()
         _ = registry.gauge("etcd_server_has_leader", help: "0 until this member has started.")
         _ = registry.counter("etcd_server_proposals_failed_total", help: "0 until this member has started.")
+        registry.gauge("etcd_swift_waits_without_data", help: "1 while this member has no data and waits. A member that has started lacks it.").set(1)
         let pages: PageService = PageService(HTTPRoute.standard(registry) { [reason] in reason } + [refusal])
         let server: HTTPServer = HTTPServer(loop: loop, limits: .forScrapers(connections: 256), group: ServerGroup(), grpc: self, http: pages)
         pages.server = server

@@ -12,6 +12,9 @@ package enum BackupProgram {
         exit(make().run(arguments))
     }
 
+    /// `etcd-backup fetch`, for another program. Returns the exit status. It unblocks the signals.
+    package static func fetch(_ arguments: [String]) -> Int32 { make().run(["fetch"] + arguments) }
+
     static func make() -> CommandTool {
         CommandTool(
             Command(

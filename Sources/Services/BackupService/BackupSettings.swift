@@ -3,6 +3,7 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdPlatform
+import MemberFlags
 
 /// The settings of a backup and of its storage, from flags and environment variables.
 struct BackupSettings: Sendable {
@@ -133,7 +134,10 @@ struct BackupSettings: Sendable {
     }
 
     private static func client(_ flags: CommandFlags) throws(UsageError) -> ClientConfiguration {
-        let endpoints = flags.list("endpoints").map(\.trimmed).filter { !$0.isEmpty }
+        var endpoints = flags.list("endpoints").map(\.trimmed).filter { !$0.isEmpty }
+        let hasFiles: Bool = ["cacert", "cert", "key"].contains { !flags.text($0).isEmpty }
+        let local: LocalLogin? = hasFiles ? nil : LocalLogin(endpoints: flags.isSet("endpoints") ? endpoints : [])
+        if let local, !flags.isSet("endpoints") { endpoints = local.endpoints }
         guard !endpoints.isEmpty else { throw mistake("endpoints", "", "name at least one member") }
         var configuration = ClientConfiguration(endpoints: endpoints.map { Endpoint($0) })
         (configuration.user, configuration.password) = (flags.text("user"), flags.text("password"))
@@ -157,9 +161,10 @@ struct BackupSettings: Sendable {
             throw UsageError("--user and a password belong together, and one is missing", status: 2)
         }
         func file(_ name: String) -> String? { flags.text(name).isEmpty ? nil : flags.text(name) }
-        configuration.security.authoritiesFile = file("cacert")
-        configuration.security.certificateFile = file("cert")
-        configuration.security.keyFile = file("key")
+        let root: String? = configuration.user.isEmpty ? local?.files?.root : nil
+        configuration.security.authoritiesFile = file("cacert") ?? local?.files?.authorities
+        configuration.security.certificateFile = file("cert") ?? root
+        configuration.security.keyFile = file("key") ?? root
         configuration.security.isDefault = configuration.security != ClientSecurity()
         // Finds a wrong file at once.
         do throws(ClientError) { configuration.dialer = try configuration.security.makeDialer(application: "h2") } catch {

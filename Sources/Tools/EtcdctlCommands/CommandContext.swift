@@ -5,6 +5,7 @@ import EtcdHTTP
 import EtcdPlatform
 import EtcdWire
 import EtcdctlCore
+import MemberFlags
 
 /// The context of one run of a command: its arguments and flags, the environment, the output format, and the client.
 ///
@@ -48,6 +49,7 @@ final class CommandContext {
     func client(logName: String = "etcd-client", silence: SilenceLimits? = nil) throws(ExitError) -> BlockingClient {
         if let made { return made }
         try readEnvironment()
+        addLocalLogin()
         if bool("debug") { printSettings() }
         try chooseOutput()
         try findEndpoints()
@@ -112,6 +114,18 @@ final class CommandContext {
             security.isDefault = security != ClientSecurity() || !bool("insecure-transport")
             return security
         }
+    }
+
+    /// On a machine that `etcd-admin` has set up, the tools need no flags.
+    private func addLocalLogin() {
+        let hasOwn: Bool = ["cacert", "cert", "key", "discovery-srv"].contains(where: invocation.isGiven)
+        let given: [String] = invocation.isGiven("endpoints") ? invocation.list("endpoints") : []
+        guard !hasOwn, let local = LocalLogin(endpoints: given) else { return }
+        if given.isEmpty { _ = invocation.supply("endpoints", local.endpoints[0]) }
+        guard let files = local.files else { return }
+        _ = invocation.supply("cacert", files.authorities)
+        guard text("user").isEmpty, text("auth-jwt-token").isEmpty else { return }
+        for flag in ["cert", "key"] { _ = invocation.supply(flag, files.root) }
     }
 
     private func findEndpoints() throws(ExitError) {

@@ -210,3 +210,36 @@ def test_a_restore_leaves_out_no_running_member_and_a_save_overwrites_no_file(ma
     content = snapshot.read_bytes()
     assert "is not overwritten" in machines.run(machines.members[0], "save", snapshot, code=1).stderr
     assert snapshot.read_bytes() == content
+
+
+def test_emptied_machines_found_nothing_beside_a_restored_cluster(machines, snapshot):
+    m1, m2, m3 = machines.members
+    machines.change(m1, "restore", snapshot)
+    for member in (m2, m3):
+        machines.change(member, "join")
+    machines.check_serve(b"saved")
+    for member in (m2, m3):
+        member.kill()
+        member.forget()
+        member.data.mkdir()
+    for member in (m2, m3):
+        member.spawn()
+    until(lambda: "run etcd-admin restore on a machine that has the data, and then etcd-admin join here" in m2.log() + m3.log(), m2.log)
+    for member in (m2, m3):
+        member.kill()
+        assert not (member.data / "member/wal").exists()
+    machines.change(m1, "restore", m1.data)
+    for member in (m2, m3):
+        machines.change(member, "join")
+    machines.check_serve(b"saved")
+
+
+def test_another_members_address_and_a_removed_members_data_are_refused(machines, snapshot):
+    m1, m2, m3 = machines.members
+    (machines.folder / "m4").mkdir()
+    for command in ("add-learner", "promote"):
+        assert m3.peer_url in machines.run(m3, command, "m4", code=1, ETCD_NAME="m4", ETCD_DATA_DIR=str(machines.folder / "m4")).stderr
+    machines.change(m1, "restore-member", "m1")
+    machines.check_serve(b"later")
+    [removed] = [line.split(":")[0] for line in machines.run(m1, "kept").stdout.splitlines()]
+    assert "which its cluster has removed" in machines.run(m1, "put-back", removed, code=1).stderr

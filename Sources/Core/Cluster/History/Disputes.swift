@@ -85,9 +85,11 @@ package struct Disputes: Sendable {
             let current: [Record] = Self.inOrder(records).filter { $0.isFresh(now) && isHeard($0.encounter.peer) }
             return current.map { Evidence.Meeting(encounter: $0.encounter, dial: $0.encounter.dial(standing.history), provesQuorum: isLongLed($0)) }
         }
+        let ofCluster: [MemberID: Record] = answers.filter { !$0.value.encounter.isWithSuccessor }
         return Evidence(
-            standing: standing, callers: meetings(dials), answers: meetings(answers), lastAnswers: Self.inOrder(answers).map(\.encounter),
-            contradictions: Self.inOrder(contradictions.mapValues(\.record)).map(\.encounter), isJoiningServingPeers: isJoining)
+            standing: standing, callers: meetings(dials), answers: meetings(ofCluster), lastAnswers: Self.inOrder(ofCluster).map(\.encounter),
+            contradictions: Self.inOrder(contradictions.mapValues(\.record)).map(\.encounter), isJoiningServingPeers: isJoining,
+            successors: meetings(answers.filter(\.value.encounter.isWithSuccessor)))
     }
 
     private func isLongLed(_ record: Record) -> Bool { record.ledSince.map { record.renewedAt - $0 >= patience } == true }

@@ -22,6 +22,8 @@ package struct Encounter: Sendable, Equatable {
     package var answer: Answer?
     /// The address that was dialled, or the peer URL that the caller advertises. It is used only in messages.
     package var address: String?
+    /// The answer comes from another cluster, which a restore has put in the place of the caller's. No other fact of the two can be compared.
+    package var isWithSuccessor: Bool = false
 
     package init(with peer: MemberHistory, target: MemberID, expected: UInt64? = nil, answer: Answer?) {
         self.peer = peer

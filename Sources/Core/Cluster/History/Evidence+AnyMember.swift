@@ -4,7 +4,11 @@ import EtcdWire
 /// The conditions of the rules that can stop a member in service. Apart from sites and members without data, upstream etcd stops it too.
 extension Evidence {
     /// One of this member's voters was forced, has acknowledged a write, and has removed this member. An upstream member exits here.
+    /// A restore in a voter's own data directory has the same effect.
     func forcedVoter() -> Verdict? {
+        if let successor = successors.first(where: { own.voters.contains($0.dial.target) && !$0.peer.isProvisional }) {
+            return superseded(by: successor)
+        }
         let forced: [Meeting] = answers.filter {
             $0.dial.answererSupersedesCaller && !$0.peer.descent.forcedOnCopy && !wasForcedWithStaleData($0.peer)
         }

@@ -5,7 +5,7 @@ import EtcdWire
 extension Evidence {
     /// The other histories with which this member is in contact.
     package var rivals: [Sitepb.Rival] {
-        let others: [Meeting] = (answers + callers).filter(\.dial.showsOtherHistory)
+        let others: [Meeting] = (answers + callers).filter(\.dial.showsOtherHistory) + successors
         return others.map { meeting in
             var rival = Sitepb.Rival()
             rival.fingerprint = own.mark(ofRival: meeting.peer)
@@ -26,7 +26,8 @@ extension Evidence {
         }
         return Evidence(
             standing: standing, callers: callers.filter(isHeard), answers: answers.filter(isHeard), lastAnswers: lastAnswers,
-            contradictions: contradictions, isJoiningServingPeers: isJoiningServingPeers)
+            contradictions: contradictions, isJoiningServingPeers: isJoiningServingPeers,
+            successors: successors.filter { !standing.overruledRivals.contains($0.peer.fingerprint) })
     }
 
     /// What the rules would decide if the operator kept this member's data against `rivals`.

@@ -24,6 +24,8 @@ package struct Evidence {
     let contradictions: [Encounter]
     /// A peer in service has accepted this newcomer.
     let isJoiningServingPeers: Bool
+    /// The recent answers by members of a cluster that has replaced this one.
+    var successors: [Meeting] = []
 
     var own: MemberHistory { standing.history }
 

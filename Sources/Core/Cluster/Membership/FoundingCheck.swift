@@ -9,7 +9,8 @@ import EtcdBase
 ///
 /// An answer for another cluster is no danger, since members refuse each other's messages when the cluster ids differ. It is
 /// normal while a cluster is rebuilt in place under a new token, member by member. Only founders that DNS records list wait for the end
-/// of that other cluster, because records may appear one by one.
+/// of that other cluster, because records may appear one by one. A cluster that `etcd-admin` has restored is not another one: it has a new ID,
+/// although nobody has changed the members' settings.
 package enum FoundingCheck {
     package struct Answer: Sendable, Equatable {
         package var url: String
@@ -32,7 +33,10 @@ package enum FoundingCheck {
         case refusal(String)
     }
 
-    package static func judge(me: ClusterMember, cluster: ClusterID, dataDirectory: String, _ answer: Answer) -> Finding {
+    /// `waitsForAddition`: the member's settings stay the same through restores, so they do not show which cluster is meant.
+    package static func judge(me: ClusterMember, cluster: ClusterID, dataDirectory: String, waitsForAddition: Bool = false, _ answer: Answer)
+        -> Finding
+    {
         // A member's id follows from its peer URLs and the token, so that a cluster with this id is the same cluster even if its
         // members have changed since, and its id is no longer what --initial-cluster yields.
         let known = answer.members.first { $0.id == me.id }
@@ -42,6 +46,14 @@ package enum FoundingCheck {
                     + "or moved. If it was moved, put it back. " + replacing(me, isRemoved: false))
         }
         guard answer.clusterID == cluster else {
+            let place: ClusterMember? = answer.members.first { !Set($0.peerURLs).isDisjoint(with: me.peerURLs) }
+            let wasRestored: Bool = answer.members.contains { RestoredIdentity.isRestored($0.id, at: $0.peerURLs, in: answer.clusterID) }
+            if let place, wasRestored || waitsForAddition {
+                return .refusal(
+                    "\(dataDirectory) is empty, and cluster \(answer.clusterID.hex) at \(answer.url) has this member's address, so this member "
+                        + "founds no other cluster. If that cluster serves, run etcd-admin restore-member \(place.name.isEmpty ? me.name : place.name) "
+                        + "here. Otherwise run etcd-admin restore on a machine that has the data, and then etcd-admin join here")
+            }
             return .otherCluster(
                 "\(answer.url) still belongs to cluster \(answer.clusterID.hex), and this member is configured to bootstrap cluster \(cluster.hex) "
                     + "with it. To join the other cluster instead, stop this member, add it there with etcdctl member add, and start it with an "

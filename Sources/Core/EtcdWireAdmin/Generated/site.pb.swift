@@ -228,6 +228,8 @@ extension Sitepb {
         package var forcedOnCopy: Bool = false
         package var forcedAfterShutOut: Bool = false
         package var forcedAfterRefusal: Bool = false
+        package var replacedClusters: [UInt64] = []
+        package var memberRevision: Int64 = 0
         package init() {}
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
@@ -241,6 +243,8 @@ extension Sitepb {
                 case 6: self.forcedOnCopy = try cursor.bool(span, tag)
                 case 7: self.forcedAfterShutOut = try cursor.bool(span, tag)
                 case 8: self.forcedAfterRefusal = try cursor.bool(span, tag)
+                case 9: try cursor.uint64s(span, tag, into: &self.replacedClusters)
+                case 10: self.memberRevision = try cursor.int64(span, tag)
                 default: try cursor.skip(span, tag)
                 }
             }
@@ -255,6 +259,8 @@ extension Sitepb {
             size &+= FieldSize.of(0x30, bool: self.forcedOnCopy)
             size &+= FieldSize.of(0x38, bool: self.forcedAfterShutOut)
             size &+= FieldSize.of(0x40, bool: self.forcedAfterRefusal)
+            size &+= FieldSize.of(0x4a, packed: self.replacedClusters)
+            size &+= FieldSize.of(0x50, int64: self.memberRevision)
             return size
         }
         package func encode(into buffer: inout ByteBuffer) {
@@ -266,8 +272,10 @@ extension Sitepb {
             buffer.field(0x30, bool: self.forcedOnCopy)
             buffer.field(0x38, bool: self.forcedAfterShutOut)
             buffer.field(0x40, bool: self.forcedAfterRefusal)
+            buffer.field(0x4a, packed: self.replacedClusters)
+            buffer.field(0x50, int64: self.memberRevision)
         }
-        package static let schema = MessageSchema("origin,number,generation,ancestors,provisional_term|provisionalTerm,forced_on_copy|forcedOnCopy,forced_after_shut_out|forcedAfterShutOut,forced_after_refusal|forcedAfterRefusal", [MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .uint64), MessageSchema.Field(4, .message(Sitepb.Ancestor.self), .repeated), MessageSchema.Field(5, .uint64), MessageSchema.Field(6, .bool), MessageSchema.Field(7, .bool), MessageSchema.Field(8, .bool)])
+        package static let schema = MessageSchema("origin,number,generation,ancestors,provisional_term|provisionalTerm,forced_on_copy|forcedOnCopy,forced_after_shut_out|forcedAfterShutOut,forced_after_refusal|forcedAfterRefusal,replaced_clusters|replacedClusters,member_revision|memberRevision", [MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .uint64), MessageSchema.Field(4, .message(Sitepb.Ancestor.self), .repeated), MessageSchema.Field(5, .uint64), MessageSchema.Field(6, .bool), MessageSchema.Field(7, .bool), MessageSchema.Field(8, .bool), MessageSchema.Field(9, .uint64, .packed), MessageSchema.Field(10, .int64)])
     }
 }
 
@@ -432,6 +440,8 @@ extension Sitepb {
         package var lacksRoom: Bool = false
         package var fenced: Bool = false
         package var rewoundAt: Int64 = 0
+        package var keys: Int64 = 0
+        package var descent: Sitepb.Descent?
         package init() {}
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
@@ -462,6 +472,8 @@ extension Sitepb {
                 case 23: self.lacksRoom = try cursor.bool(span, tag)
                 case 24: self.fenced = try cursor.bool(span, tag)
                 case 25: self.rewoundAt = try cursor.int64(span, tag)
+                case 26: self.keys = try cursor.int64(span, tag)
+                case 27: try cursor.message(span, tag, into: &self.descent)
                 default: try cursor.skip(span, tag)
                 }
             }
@@ -493,6 +505,8 @@ extension Sitepb {
             size &+= FieldSize.of(0xb8, bool: self.lacksRoom)
             size &+= FieldSize.of(0xc0, bool: self.fenced)
             size &+= FieldSize.of(0xc8, int64: self.rewoundAt)
+            size &+= FieldSize.of(0xd0, int64: self.keys)
+            size &+= FieldSize.of(0xda, message: self.descent)
             return size
         }
         package func encode(into buffer: inout ByteBuffer) {
@@ -521,8 +535,10 @@ extension Sitepb {
             buffer.field(0xb8, bool: self.lacksRoom)
             buffer.field(0xc0, bool: self.fenced)
             buffer.field(0xc8, int64: self.rewoundAt)
+            buffer.field(0xd0, int64: self.keys)
+            buffer.field(0xda, message: self.descent)
         }
-        package static let schema = MessageSchema("ID,term,leader,silence_milliseconds|silenceMilliseconds,last_index|lastIndex,last_term|lastTerm,commit_index|commitIndex,commit_term|commitTerm,applied_index|appliedIndex,applied_term|appliedTerm,revision,voters,takeovers,shut_out|shutOut,shared_revision|sharedRevision,lacks_data|lacksData,holds_takeover|holdsTakeover,wants_answer|wantsAnswer,has_heard_leader|hasHeardLeader,members,listed,blank,lacks_room|lacksRoom,fenced,rewound_at|rewoundAt", [MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .uint64), MessageSchema.Field(4, .int64), MessageSchema.Field(5, .uint64), MessageSchema.Field(6, .uint64), MessageSchema.Field(7, .uint64), MessageSchema.Field(8, .uint64), MessageSchema.Field(9, .uint64), MessageSchema.Field(10, .uint64), MessageSchema.Field(11, .int64), MessageSchema.Field(12, .uint64), MessageSchema.Field(13, .message(Sitepb.Takeover.self), .repeated), MessageSchema.Field(14, .bool), MessageSchema.Field(15, .int64), MessageSchema.Field(16, .bool), MessageSchema.Field(17, .bool), MessageSchema.Field(18, .bool), MessageSchema.Field(19, .bool), MessageSchema.Field(20, .uint64, .packed), MessageSchema.Field(21, .message(Etcdserverpb.Member.self), .repeated), MessageSchema.Field(22, .bool), MessageSchema.Field(23, .bool), MessageSchema.Field(24, .bool), MessageSchema.Field(25, .int64)])
+        package static let schema = MessageSchema("ID,term,leader,silence_milliseconds|silenceMilliseconds,last_index|lastIndex,last_term|lastTerm,commit_index|commitIndex,commit_term|commitTerm,applied_index|appliedIndex,applied_term|appliedTerm,revision,voters,takeovers,shut_out|shutOut,shared_revision|sharedRevision,lacks_data|lacksData,holds_takeover|holdsTakeover,wants_answer|wantsAnswer,has_heard_leader|hasHeardLeader,members,listed,blank,lacks_room|lacksRoom,fenced,rewound_at|rewoundAt,keys,descent", [MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .uint64), MessageSchema.Field(4, .int64), MessageSchema.Field(5, .uint64), MessageSchema.Field(6, .uint64), MessageSchema.Field(7, .uint64), MessageSchema.Field(8, .uint64), MessageSchema.Field(9, .uint64), MessageSchema.Field(10, .uint64), MessageSchema.Field(11, .int64), MessageSchema.Field(12, .uint64), MessageSchema.Field(13, .message(Sitepb.Takeover.self), .repeated), MessageSchema.Field(14, .bool), MessageSchema.Field(15, .int64), MessageSchema.Field(16, .bool), MessageSchema.Field(17, .bool), MessageSchema.Field(18, .bool), MessageSchema.Field(19, .bool), MessageSchema.Field(20, .uint64, .packed), MessageSchema.Field(21, .message(Etcdserverpb.Member.self), .repeated), MessageSchema.Field(22, .bool), MessageSchema.Field(23, .bool), MessageSchema.Field(24, .bool), MessageSchema.Field(25, .int64), MessageSchema.Field(26, .int64), MessageSchema.Field(27, .message(Sitepb.Descent.self), .explicit)])
     }
 }
 

@@ -94,6 +94,6 @@ package struct Store: ~Copyable {
     /// main ≥ compactRevision for a right answer.
     package func revision(of key: RawSpan, at main: Int64) -> Revision? { index.revision(of: key, at: main) }
 
-    /// Keys that exist at present.
-    package var keyCount: Int { index.liveCount }
+    /// Keys that exist at present. The row with which a restore raises the revision has the empty key, which no client sees.
+    package var keyCount: Int { index.liveCount - (!index.isUnloaded && index.find(RawSpan())?.isAlive == true ? 1 : 0) }
 }

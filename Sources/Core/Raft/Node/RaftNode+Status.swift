@@ -1,7 +1,7 @@
 import EtcdBase
 
 /// What the leader knows about a member. Used for status, metrics and the decision whether a learner may be promoted.
-package struct MemberStatus: Sendable, Equatable {
+package struct RaftMemberStatus: Sendable, Equatable {
     package enum Replication: UInt8, Sendable {
         case probe
         case replicate
@@ -43,13 +43,13 @@ package struct MemberStatus: Sendable, Equatable {
 }
 
 extension RaftNode {
-    package func memberStatus(of member: MemberID) -> MemberStatus? {
+    package func memberStatus(of member: MemberID) -> RaftMemberStatus? {
         guard let position = membership.position(of: member) else { return nil }
-        return MemberStatus(membership[position])
+        return RaftMemberStatus(membership[position])
     }
 
     /// Ascending by id.
-    package var memberStatuses: [MemberStatus] { membership.members.map { MemberStatus($0) } }
+    package var memberStatuses: [RaftMemberStatus] { membership.members.map { RaftMemberStatus($0) } }
 
     /// True if this member is a learner in the configuration as applied.
     package var isLearner: Bool {

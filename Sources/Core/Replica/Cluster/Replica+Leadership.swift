@@ -210,7 +210,7 @@ extension Replica {
 
 extension Membership {
     /// Nil if all run with `--never-lead`.
-    func successor(among voters: [MemberStatus]) -> MemberID? {
+    func successor(among voters: [RaftMemberStatus]) -> MemberID? {
         voters.filter { self[$0.id]?.neverLeads != true }.max { ($0.match, $0.report.priority) < ($1.match, $1.report.priority) }?.id
     }
 }

@@ -91,7 +91,7 @@ struct Supervision {
         return memory.holdsBackUntil <= now ? handOverIfBetter(own, others, now: now) : nil
     }
 
-    private mutating func noteHealth(_ statuses: [MemberStatus], committed: LogIndex, now: Instant) {
+    private mutating func noteHealth(_ statuses: [RaftMemberStatus], committed: LogIndex, now: Instant) {
         precondition(committed >= memory.committed, "the commit index never falls")
         let before = exchange(&memory.healthySince, with: [:])
         for status in statuses where status.silentTicks <= max(2, electionTicks / 2) && status.confirmedMatch >= memory.committed {
@@ -101,7 +101,7 @@ struct Supervision {
     }
 
     private func health(
-        _ statuses: [MemberStatus], own ownReport: MemberReport, _ membership: Membership, now: Instant
+        _ statuses: [RaftMemberStatus], own ownReport: MemberReport, _ membership: Membership, now: Instant
     ) -> (own: MemberHealth?, others: [MemberHealth]) {
         var (own, others): (MemberHealth?, [MemberHealth]) = (nil, [])
         for status in statuses {

@@ -78,7 +78,7 @@ extension Replica {
                 case .probeLinearizable: try gather(request, batch)
                 case .children, .search, .top: try admitUsage(request, batch, responses)
                 case .siteState, .siteMove, .siteTakeOver, .siteLost, .siteRejoin, .siteKeep: try admitSiteCall(request, batch, into: &effects)
-                case .peerState: responses.answer(request.ticket, ownState)
+                case .peerState: responses.answer(request.ticket, stateForPeers)
                 case .watchClients: tellWatchClients(request, responses)
                 case .v2, .v2Watch: try serveV2(request, batch, responses, into: &effects)
                 case .v2PasswordHash: hashPasswordV2(request, batch, into: &effects)

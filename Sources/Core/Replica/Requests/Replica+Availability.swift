@@ -29,6 +29,8 @@ extension Replica {
         case .refuse(let error): throw refusing(request, error)
         case .wait: break
         }
+        // From this `doctor` learns that a restore is under way.
+        if request.method == .status, raft.leader == .zero, awaitsRestoredPeers { return true }
         if let refusal = earlyRefusal {
             // The status says that there is no leader, and is what tells an operator which member has the most.
             if request.method == .status, refusal == .noLeader, hasRunBefore { return true }
@@ -74,6 +76,12 @@ extension Replica {
 
     /// The cluster knows a member's client URLs once that member has proposed them.
     private var hasRunBefore: Bool { state.membership[configuration.memberID]?.clientURLs.isEmpty == false }
+
+    /// `etcd-admin restore` has run on this machine, and the cluster has not had a quorum since.
+    private var awaitsRestoredPeers: Bool {
+        guard let own = state.membership[configuration.memberID], state.membership.members.count > 1 else { return false }
+        return RestoredIdentity.isAwaited(own.message, in: configuration.clusterID)
+    }
 
     /// Whether each entry that the member found at its start is applied, or will never be: terms do not descend in a log.
     private var hasAllItAcknowledged: Bool { state.applied >= early.logEnd.index || state.appliedTerm > early.logEnd.term }

@@ -124,7 +124,7 @@ extension Replica {
     /// Such a member may win an election, because it can be the only one with the last entries.
     private mutating func passLeadershipOn() {
         guard raft.transferee == .zero, state.appliedTerm == raft.term, !isInheritingLeases else { return }
-        let voters: [MemberStatus] = raft.memberStatuses.filter { !$0.isLearner && $0.silentTicks <= 2 && $0.match > .zero }
+        let voters: [RaftMemberStatus] = raft.memberStatuses.filter { !$0.isLearner && $0.silentTicks <= 2 && $0.match > .zero }
         guard let successor = state.membership.successor(among: voters.filter { $0.id != configuration.memberID }) else { return }
         do throws(RaftError) { try raft.transferLeadership(to: successor) } catch { return }
         leadership.expected = (.priority, now)

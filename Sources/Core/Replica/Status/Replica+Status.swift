@@ -29,6 +29,13 @@ extension Replica {
     /// The state is not one of the past, through which the member goes after a start.
     var isCurrent: Bool { early.hasCaughtUp && raft.leader != .zero && state.appliedTerm == raft.term && !isInstalling && !isWithoutDatabase }
 
+    /// With what `etcd-admin` shows before it replaces data.
+    var stateForPeers: Sitepb.MemberState {
+        var own: Sitepb.MemberState = ownState
+        (own.keys, own.descent) = (Int64(state.store.keyCount), history.descent)
+        return own
+    }
+
     /// What this member tells others about itself.
     var ownState: Sitepb.MemberState {
         var own: Sitepb.MemberState = Sitepb.MemberState()

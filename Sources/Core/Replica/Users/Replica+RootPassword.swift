@@ -36,7 +36,8 @@ extension Replica {
         guard !state.auth.isEnabled else { return rootSetup.nextProposal = now }
         guard rootSetup.nextProposal <= now, raft.leader != .zero, state.appliedTerm == raft.term, !isWithoutDatabase else { return }
         rootSetup.nextProposal = now + configuration.electionTimeout
-        effects.warnings.append("authentication is disabled and ETCD_ROOT_PASSWORD is set: giving root this password, and enabling authentication")
+        effects.warnings.append(
+            "authentication is disabled and this member has a root password: giving root this password, and enabling authentication")
         var text = ByteBuffer()
         Base64.encode(hash, into: &text)
         proposeRoot(hashedPassword: String(decoding: text.span.array, as: UTF8.self))

@@ -68,7 +68,7 @@ package struct HistoryWatch {
 
     // MARK: This member
 
-    private var descent: Descent { record.descent(of: origin) }
+    package var descent: Descent { record.descent(of: origin) }
 
     /// Whether the history began with a restore or a forced start.
     package var isRecovery: Bool { origin?.rewoundAt ?? 0 != 0 }

@@ -47,6 +47,9 @@ final class MemberMetrics: Sendable {
             help: "Seconds by which member/snap/db lags behind the database, or -1 if the member does not keep that file.")
         checkpointAge.set(-1)
         ProcessMetrics.register(in: registry)
+        registry.gauge(
+            "etcd_swift_build_info", help: "Always 1. The label is the commit from which this member was built.", labels: [("commit", Release.commit)]
+        ).set(1)
         registry.sampled("etcd_swift_memory_limit_bytes", help: "Memory that this member may use.") { Double(MemoryLimit.ofProcess.bytes) }
         registry.gauge(
             "etcd_server_version", help: "Always 1. The label is the etcd release whose behaviour this member implements.",

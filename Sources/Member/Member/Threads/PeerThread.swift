@@ -18,6 +18,7 @@ enum PeerWork: Sendable {
     case snapshot(SendSnapshotEffect)
     case calls([PeerCall])
     case peers(PeerList)
+    case page(UInt64, PeerAnswer)
     case stop
 }
 
@@ -43,6 +44,7 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
     /// As of the last turn of the loop's own thread.
     private var isReceivingDatabase = false
     let databaseCheck: DatabaseCheck
+    var agent: MachineAgent?
 
     private var arrived: [Message] = []
     private var posted: [Message] = []
@@ -113,6 +115,7 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
                 directories.forget(peers.removed)
                 lostPeers.subtract(peers.removed)
                 transport.update(peers)
+            case .page(let token, let answer): transport.answer(page: token, answer)
             case .stop: loop.stop()
             }
         }
@@ -204,8 +207,10 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
         requests.append(Request(ticket: request.token, method: request.question, range: range))
     }
 
+    func takes(_ page: PeerPage) -> Bool { agent?.take(page) { [work] in work.post(.page(page.token, $0)) } ?? false }
+
     func met(_ encounter: Encounter) {
-        let isFromOwnAddress: Bool = encounter.answer != nil && encounter.peer.id == encounter.target
+        let isFromOwnAddress: Bool = encounter.answer != nil && encounter.peer.id == encounter.target && !encounter.isWithSuccessor
         if isFromOwnAddress, transport.identity.origin == nil { origins[encounter.target] = encounter.peer.origin }
         if case .removed(let spare?) = encounter.answer, !exchange(&hasNamedSpare, with: true) {
             logger.warn(

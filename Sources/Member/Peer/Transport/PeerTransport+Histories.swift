@@ -43,7 +43,11 @@ extension PeerTransport {
 
     /// Somebody has answered this member's dial, at the address of that member. Returns why the two do not fit together, if they do not.
     func meet(at id: MemberID, _ response: HTTP1ClientResponse, text: String) -> String? {
-        guard response.header("x-etcd-cluster-id") == identity.clusterID.hex, let link = link(to: id), link.isConfirmed else { return nil }
+        guard let link = link(to: id), link.isConfirmed else { return nil }
+        guard response.header("x-etcd-cluster-id") == identity.clusterID.hex else {
+            meetOtherCluster(at: link, response)
+            return nil
+        }
         // Before `objection` learns a number.
         let expected: UInt64? = delegate.incarnation(of: id)
         let objection: String? = objection(toAnswerOf: id, response, text: text)
@@ -58,6 +62,15 @@ extension PeerTransport {
         if identity.history.view == .unknown { link.uncheckedEncounters.asCaller = encounter }
         delegate.met(encounter)
         return objection ?? encounter.obstacle(for: identity.history)
+    }
+
+    private func meetOtherCluster(at link: PeerLink, _ response: HTTP1ClientResponse) {
+        guard let answerer = response.header(PeerHeaders.memberName.lowercased()).flatMap({ PeerHeaders.member($0) }) else { return }
+        let peer: MemberHistory = PeerHeaders.history(of: answerer) { response.header($0) }
+        guard peer.descent.replacedClusters.contains(identity.clusterID.rawValue) else { return }
+        var encounter: Encounter = .init(with: peer, target: link.id, answer: .refused)
+        (encounter.address, encounter.isWithSuccessor) = (link.urlsInOrder.first?.text, true)
+        delegate.met(encounter)
     }
 
     /// A member connects while it still replays its log, and streams stay open. So the dials of that time are checked when it knows its members.

@@ -54,6 +54,22 @@ extension PeerTransport {
         }
     }
 
+    func isTakenByOwner(_ stream: StreamHandle, _ request: HTTPRequest) -> Bool {
+        guard let owner = server?.certificateOwner(stream) else { return false }
+        return delegate.takes(
+            PeerPage(token: stream.rawValue, method: request.method, path: request.path, body: request.body, owner: owner, removed: removed))
+    }
+
+    package func answer(page token: UInt64, _ answer: PeerAnswer) {
+        assert(loop.isOwnedByThisThread)
+        let stream: StreamHandle = .init(rawValue: token)
+        switch answer {
+        case .body(let body): respond(stream, 200, body, [("Content-Type", "text/plain; charset=utf-8")])
+        case .status(let status, let text): refuse(stream, status, text)
+        case .unreachable(let text): refuse(stream, 500, text)
+        }
+    }
+
     private func headers(_ route: PeerRoute) -> [(String, String)] {
         (route.namesCluster ? [clusterHeader] : []) + [("Content-Type", route.contentType)]
     }

@@ -25,6 +25,7 @@ extension PeerTransport: HTTPService, HTTPUploadService, HTTPServerDelegate {
     package func responseWritable(_ stream: StreamHandle) {}
 
     package func request(_ stream: StreamHandle, _ request: HTTPRequest) {
+        guard !isTakenByOwner(stream, request) else { return }
         let path = request.path
         switch path {
         case "/raft": receivePipeline(stream, request)
@@ -185,7 +186,7 @@ extension PeerTransport: HTTPService, HTTPUploadService, HTTPServerDelegate {
     package func takesBody(of target: String) -> Bool { target == "/raft/snapshot" }
 
     package func requestBegan(_ stream: StreamHandle, _ request: HTTPRequest) {
-        guard allow("POST", stream, request), agree(stream, request) else { return }
+        guard !isTakenByOwner(stream, request), allow("POST", stream, request), agree(stream, request) else { return }
         inquire(request)
         let sender = sender(of: request) ?? .zero
         guard link(to: sender) != nil else {

@@ -1,5 +1,6 @@
 import Cluster
 import EtcdBase
+import EtcdPlatform
 import EtcdWire
 import Raft
 import Replica
@@ -26,6 +27,8 @@ package protocol PeerTransportDelegate: AnyObject {
     func answered(_ call: UInt64, _ answer: PeerAnswer)
     /// A peer asks something. Answer with `PeerTransport.answer`, now or later.
     func requested(_ request: PeerRequest)
+    /// Returns whether the owner answers this request in place of the transport, now or later, with `PeerTransport.answer(page:_:)`.
+    func takes(_ page: PeerPage) -> Bool
     /// A peer has dialled this member, or has answered its dial. While the two refuse each other, that happens at least once a second.
     func met(_ encounter: Encounter)
     /// A peer knows of a later takeover than this member.
@@ -60,6 +63,7 @@ package typealias DatabaseCheck = @Sendable (Message, DatabaseTransfer) -> Strin
 
 extension PeerTransportDelegate {
     package func objection(toSnapshot message: Message) -> String? { nil }
+    package func takes(_ page: PeerPage) -> Bool { false }
     package func isOutdated(snapshot message: Message) -> Bool { false }
     package var databaseCheck: DatabaseCheck { { _, _ in nil } }
     package func posted(_ messages: [Message]) { received(messages) }
@@ -89,4 +93,15 @@ package struct PeerRequest: Sendable, Equatable {
         self.question = question
         self.body = body
     }
+}
+
+/// A request from a connection that keeps its client's certificate.
+package struct PeerPage: Sendable {
+    package let token: UInt64
+    package let method: String
+    package let path: String
+    package let body: Bytes
+    package let owner: CertificateOwner
+    /// The members that the cluster has removed.
+    package let removed: Set<MemberID>
 }

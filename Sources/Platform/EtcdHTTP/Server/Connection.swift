@@ -21,6 +21,7 @@ final class Connection: EventHandler, TimerHandler {
         @inline(__always) _read { yield unsafe uncheckedStream }
         @inline(__always) _modify { yield unsafe &uncheckedStream }
     }
+    var certificateOwner: CertificateOwner? { stream.certificateOwner }
     let traffic: Traffic
     let server: HTTPServer
     /// Position in the server's table of connections.

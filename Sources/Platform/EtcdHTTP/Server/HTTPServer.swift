@@ -292,7 +292,7 @@ package final class HTTPServer: TurnHandler, TimerHandler {
     package func client(of stream: StreamHandle) -> ConnectedClient? { self.stream(stream)?.connection?.client }
 
     /// See `ByteStream.certificateOwner`.
-    package func certificateOwner(_ handle: StreamHandle) -> CertificateOwner? { stream(handle)?.connection?.stream.certificateOwner }
+    package func certificateOwner(_ handle: StreamHandle) -> CertificateOwner? { stream(handle)?.connection?.certificateOwner }
 
     /// `ConnectedClient.address`; empty when the stream is over.
     package func clientAddress(_ stream: StreamHandle) -> Bytes { client(of: stream)?.address ?? Bytes() }

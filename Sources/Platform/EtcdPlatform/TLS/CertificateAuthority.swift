@@ -63,7 +63,8 @@ package struct CertificateAuthority {
         try identity.write(
             CertificateDraft(
                 subject: [("CN", name)], hosts: hosts, days: Int32(clamping: days),
-                extensions: CertificateDraft.ofLeaf(isServer: !hosts.isEmpty), backdatedSeconds: backdatedSeconds), issuer: self, passphrase: try KeyPassphrase.first())
+                extensions: CertificateDraft.ofLeaf(isServer: !hosts.isEmpty), backdatedSeconds: backdatedSeconds), issuer: self,
+            passphrase: try KeyPassphrase.first())
         return reason
     }
 

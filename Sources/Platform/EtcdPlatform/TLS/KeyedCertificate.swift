@@ -14,7 +14,9 @@ package struct KeyedCertificate: Sendable, Equatable {
     /// Each certificate of the text that a key follows. `source` names the text in errors.
     package static func all(in text: String, source: String) throws(TLSError) -> [KeyedCertificate] {
         let blocks: [PEMSection] = PEMSection.all(in: Array(text.utf8))
-        let pairs: [(PEMSection, PEMSection)] = zip(blocks, blocks.dropFirst()).filter { $0.label == "CERTIFICATE" && $1.label.hasSuffix("PRIVATE KEY") }
+        let pairs: [(PEMSection, PEMSection)] = zip(blocks, blocks.dropFirst()).filter {
+            $0.label == "CERTIFICATE" && $1.label.hasSuffix("PRIVATE KEY")
+        }
         return try pairs.map { pair throws(TLSError) in try KeyedCertificate(certificate: pair.0.text, key: pair.1.text, source: source) }
     }
 

@@ -20,6 +20,8 @@ struct AdminContext {
         .duration("wait", default: "1m0s", "how long to wait for the cluster to accept a change, and for members to stop"),
     ]
 
+    static let yesFlag: CommandFlag = .bool("yes", "do not ask for confirmation")
+
     let command: CommandContext
     let founders: [EtcdConfiguration.Member]
     let joiners: [EtcdConfiguration.Member]
@@ -48,6 +50,28 @@ struct AdminContext {
         }
     }
 
+    /// For a machine that has no member yet. The flags name the cluster.
+    init(calling invocation: Invocation) {
+        (command, wait) = (CommandContext(invocation, logLevel: .warn), invocation.duration("wait"))
+        (founders, joiners, machine) = ([], [], nil)
+    }
+
+    /// Refuses to take another member for `wanted` because it has the same address, as after copying a machine's settings.
+    func find(_ wanted: EtcdConfiguration.Member, in list: Etcdserverpb.MemberListResponse) throws(ExitError) -> Etcdserverpb.Member? {
+        let urls: [String] = wanted.peerURLs.map(\.text)
+        guard
+            let other = list.members.first(where: { !$0.clientURLs.isEmpty && $0.name != wanted.name && $0.peerURLs.contains(where: urls.contains) })
+        else { return list.find(wanted) }
+        throw ExitError(
+            ExitError.Status.error,
+            "\(urls.joined(separator: ",")), the address of \(wanted.name), belongs to the member \(GoText.quote(other.name)). Correct the name or the "
+                + "address, or remove that member first. Nothing was changed")
+    }
+
+    func members() throws(ExitError) -> Etcdserverpb.MemberListResponse {
+        try patiently("ask for the members") { client throws(ClientError) in try client.memberList() }
+    }
+
     /// The command's only argument. `what` is asked for if there is none.
     func argument(_ what: String) throws(ExitError) -> String {
         guard command.arguments.count == 1 else { throw .arguments("name \(what), and nothing else") }
@@ -63,10 +87,16 @@ struct AdminContext {
         throw .arguments("--founders and --joiners have no member \(GoText.quote(name))" + (known.isEmpty ? "" : "; they have \(known)"))
     }
 
-    func directories() throws(ExitError) -> MemberDirectories {
+    /// Nil without the flag.
+    func owner() throws(ExitError) -> FileOwner? {
         let text = command.text("owner")
         let owner = FileOwner(text)
         guard text.isEmpty || owner != nil else { throw .arguments("--owner is \(GoText.quote(text)): write numbers, such as 65532:65532") }
+        return owner
+    }
+
+    func directories() throws(ExitError) -> MemberDirectories {
+        let owner: FileOwner? = try owner()
         if let machine { return try machine.directories(owner: owner) }
         for flag in ["founders", "data-dirs"] where command.text(flag).isEmpty { throw .arguments("--\(flag) is missing; see etcd-admin --help") }
         var directories = try offline { () throws(ToolError) in
@@ -86,6 +116,11 @@ struct AdminContext {
                 + "With the repository's compose.yaml, ETCD_SNAPSHOT_FOLDER selects another folder")
     }
 
+    /// For a step that loses data which the user may not know of. Without a terminal, it needs `--yes`.
+    func confirm(_ question: String, otherwise action: String) throws(ExitError) {
+        if !command.bool("yes") { try Terminal.confirm(question, otherwise: action) }
+    }
+
     /// Runs a command that replaces data. `replace` returns the members to wait for, so that the user's next command finds them.
     static func restoring(
         _ invocation: Invocation, needsEndpoints: Bool = true, _ replace: (AdminContext) throws(ExitError) -> [String]
@@ -94,7 +129,7 @@ struct AdminContext {
             let admin: AdminContext = try AdminContext(invocation, needsEndpoints: needsEndpoints)
             let returning: [String] = try replace(admin)
             RestoreInterruption.enter(.finished)
-            if !returning.isEmpty { try admin.awaitReturn(of: returning) }
+            try admin.awaitReturn(of: returning)
         }
     }
 
@@ -105,14 +140,15 @@ struct AdminContext {
     }
 
     /// A member announces its client URLs through the log, so it serves when they are listed.
-    private func awaitReturn(of names: [String]) throws(ExitError) {
+    func awaitReturn(of names: [String], asVoters: Bool = false) throws(ExitError) {
+        guard !names.isEmpty else { return }
         let client: BlockingClient = try command.client()
         client.channel.onAttemptFailed = nil
         let awaited: [EtcdConfiguration.Member] = (founders + joiners).filter { names.contains($0.name) }
         let limit: Instant = Clock.now + wait
         while Clock.now < limit {
             do throws(ClientError) {
-                if try awaited.compactMap(client.memberList().find).allSatisfy({ !$0.clientURLs.isEmpty }) { return }
+                if try awaited.compactMap(client.memberList().find).allSatisfy({ !$0.clientURLs.isEmpty && !(asVoters && $0.isLearner) }) { return }
             } catch {
                 // A refused login is an answer too: the restored data may have other users.
                 guard error.passes else { return }
@@ -128,13 +164,16 @@ struct AdminContext {
             if error.known == .userEmpty || error.known == .permissionDenied { return ". Sign in as root: set ETCDCTL_USER=root:PASSWORD" }
             return error.passes && !whenDown.isEmpty ? ". \(whenDown)" : ""
         }
+        func note(_ error: ClientError) -> String { error.passes ? machine?.silenceNote ?? "" : "" }
         let client = try command.client()
         client.channel.onAttemptFailed = nil
         let limit = Clock.now + wait
         var told: String?
         while true {
             do throws(ClientError) { return try step(client) } catch {
-                guard error.passes, Clock.now < limit else { throw ExitError(error.exit.status, "cannot \(action): \(error)" + advice(error)) }
+                guard error.passes, Clock.now < limit else {
+                    throw ExitError(error.exit.status, "cannot \(action): \(error)" + note(error) + advice(error))
+                }
                 if told != error.description { Terminal.error("waiting to \(action): \(error)\n") }
                 told = error.description
             }
@@ -145,7 +184,7 @@ struct AdminContext {
 
 extension ClientError {
     /// Members take a change only after they have been connected for five seconds, and promote a learner only when it has caught up.
-    fileprivate var passes: Bool { isUnavailable || isTimeout || known == .learnerNotReady || known == .memberNotEnoughStarted }
+    var passes: Bool { isUnavailable || isTimeout || known == .learnerNotReady || known == .memberNotEnoughStarted }
 }
 
 extension BlockingClient {
@@ -165,4 +204,8 @@ extension Etcdserverpb.MemberListResponse {
 /// Does work on files whose failure ends the tool.
 func offline<Value>(_ body: () throws(ToolError) -> Value) throws(ExitError) -> Value {
     do throws(ToolError) { return try body() } catch { throw ExitError(error.status, error.description) }
+}
+
+extension ExitError {
+    static func refusal(_ reason: String) -> ExitError { ExitError(ExitError.Status.error, reason + ". Nothing was changed") }
 }

@@ -16,21 +16,21 @@ package enum AdminProgram {
     static func make() -> CommandTool {
         CommandTool(
             Command(
-                "etcd-admin", "Save snapshots, change members, and restore members or whole clusters",
+                "etcd-admin", "Found a cluster, change its members, save snapshots, and restore members or whole clusters",
                 text: """
                     It connects with the flags of etcdctl, and their ETCDCTL_ variables. A command that was interrupted can be run again.
 
-                    Without --founders, --joiners and --data-dirs, it manages the one member that its ETCD_ variables describe, and
-                    finds the members on the other machines by itself.
+                    Without --founders, --joiners and --data-dirs, it manages the one member that its ETCD_ variables or
+                    /etc/default/etcd describe, and finds the members on the other machines by itself.
                     """,
                 examples: """
                     docker compose run --rm etcd-admin add-learner etcd3
                     docker compose run --rm etcd-admin restore backup.db
                     """, persistentFlags: EtcdctlProgram.globalFlags + AdminContext.flags,
                 children: [
-                    LearnerCommands.add, KeptCommands.discard, MachineRestore.join, KeptCommands.list, LearnerCommands.promote,
-                    KeptCommands.putBack, MemberRemoval.command, ClusterRestore.command, MemberRestore.command, SaveCommand.command,
-                    StartupCheck.command,
+                    ApplicationCommand.command, LearnerCommands.add, KeptCommands.discard, InitCommand.command, InviteCommand.command,
+                    JoinCommand.command, KeptCommands.list, LearnerCommands.promote, KeptCommands.putBack, MemberRemoval.command,
+                    ClusterRestore.command, MemberRestore.command, RotationCommand.command, SaveCommand.command, StartupCheck.command,
                 ]), style: .sections(version: Release.etcd, apiVersion: Release.api))
     }
 }

@@ -18,7 +18,7 @@ enum LearnerCommands {
         ) { invocation throws(ExitError) in
             let admin = try AdminContext(invocation)
             let member = try admin.member(admin.argument("the member"))
-            try checkData(of: member, admin)
+            try checkIdentity(of: member, admin)
             let sentence = try admin.patiently("add \(member.name)") { client throws(ClientError) in
                 if let listed = try client.memberList().find(member) {
                     return Array("\(member.name) is \(listed.isLearner ? "a learner" : "a voting member") already\n".utf8)
@@ -37,7 +37,7 @@ enum LearnerCommands {
             let admin = try AdminContext(invocation)
             let name = try admin.argument("the learner")
             let described = try? admin.member(name)
-            if let described { try checkData(of: described, admin) }
+            if let described { try checkIdentity(of: described, admin) }
             if described == nil { try awaitName(name, admin) }
             let sentence = try admin.patiently("promote \(name)") { client throws(ClientError) -> [UInt8]? in
                 let list = try client.memberList()
@@ -57,8 +57,7 @@ enum LearnerCommands {
     private static func awaitName(_ name: String, _ admin: AdminContext) throws(ExitError) {
         let limit: Instant = Clock.now + admin.wait
         while Clock.now < limit {
-            let members: [Etcdserverpb.Member] = try admin.patiently("promote \(name)") { client throws(ClientError) in try client.memberList() }
-                .members
+            let members: [Etcdserverpb.Member] = try admin.members().members
             let mayBeStarting: Bool = members.contains { $0.isLearner && $0.name.isEmpty } && !members.contains { $0.name == name }
             guard mayBeStarting else { return }
             Waker().park(until: Clock.now + .milliseconds(250))
@@ -66,10 +65,12 @@ enum LearnerCommands {
     }
 
     /// A member with data starts as the one that it was, whatever is announced. Without `--data-dirs` that cannot be seen.
-    private static func checkData(of member: EtcdConfiguration.Member, _ admin: AdminContext) throws(ExitError) {
-        guard let directories = try? admin.directories(), let owner = directories.owner(ofLog: member.name) else { return }
-        let list: Etcdserverpb.MemberListResponse = try admin.patiently("ask for the members") { client throws(ClientError) in try client.memberList()
+    private static func checkIdentity(of member: EtcdConfiguration.Member, _ admin: AdminContext) throws(ExitError) {
+        let list: Etcdserverpb.MemberListResponse = try admin.members()
+        if let listed = try admin.find(member, in: list), admin.machine?.isOwn(listed) == false {
+            throw .refusal("the member at \(listed.peerURLs.joined(separator: ",")) is called \(member.name) too. Give this machine another name")
         }
+        guard let directories = try? admin.directories(), let owner = directories.owner(ofLog: member.name) else { return }
         guard list.find(member)?.id != owner.member.rawValue || list.header?.clusterID != owner.cluster.rawValue else { return }
         throw ExitError(
             ExitError.Status.error,

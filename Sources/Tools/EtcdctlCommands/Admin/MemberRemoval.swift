@@ -14,15 +14,18 @@ enum MemberRemoval {
         ) { invocation throws(ExitError) in
             let admin = try AdminContext(invocation)
             let name: String = try admin.argument("the member")
-            let list: Etcdserverpb.MemberListResponse = try admin.patiently("ask for the members") { client throws(ClientError) in
-                try client.memberList()
-            }
+            let turn: MemberStopTurn = try MemberStopTurn(admin)
+            defer { turn.end() }
+            let list: Etcdserverpb.MemberListResponse = try admin.members()
             let id: UInt64 = try find(name, in: list.members).id
             try checkMajority(of: list.members.filter { !$0.isLearner && $0.id != id }, without: name, admin)
             try admin.patiently("remove \(name)") { client throws(ClientError) in
                 if try client.memberList().members.contains(where: { $0.id == id }) { _ = try client.memberRemove(id) }
             }
             Terminal.print(MemberCommand.sentence(id, "removed from", list.header))
+            if list.members.count(where: { !$0.isLearner && $0.id != id }) == 2 {
+                Terminal.error("Two voters are left, and the failure of either stops the cluster. Add a third one\n")
+            }
         }
     }
 
@@ -41,6 +44,6 @@ enum MemberRemoval {
         throw ExitError(
             ExitError.Status.error,
             "without \(name), \(answering) of \(remaining.count) voting members answer, which is no majority. Nothing was changed. "
-                + "Check the name, and start the other members")
+                + "Check the name, and start the other members" + (admin.machine?.silenceNote ?? ""))
     }
 }

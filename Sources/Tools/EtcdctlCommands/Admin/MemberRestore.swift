@@ -22,12 +22,14 @@ struct MemberRestore {
 
                 Unlike restore, this command does not revert any key. The other members must form a majority. The old data is kept.
                 """,
-            examples: "etcd-admin restore-member m2 backup.db", flags: [ClusterRestore.skipHashCheck, UnpackedFile.identityFlag]
+            examples: "etcd-admin restore-member m2 backup.db",
+            flags: [ClusterRestore.skipHashCheck, UnpackedFile.identityFlag, AdminContext.yesFlag]
         ) { invocation throws(ExitError) in
             let arguments = invocation.arguments
             guard (1...2).contains(arguments.count) else { throw .arguments("name the member, and then the snapshot file if there is one") }
             try AdminContext.restoring(invocation) { admin throws(ExitError) in
                 try MemberRestore(admin: admin, member: admin.member(arguments[0]), snapshot: arguments.dropFirst().first).run()
+                return []
             }
         }
     }
@@ -36,18 +38,34 @@ struct MemberRestore {
     let member: EtcdConfiguration.Member
     let snapshot: String?
 
-    /// Returns the member's name if it starts again by itself.
-    private func run() throws(ExitError) -> [String] {
+    private func run() throws(ExitError) {
+        var turn: MemberStopTurn?
+        defer { turn?.end() }
+        let (returning, becomesVoter): ([String], Bool) = try replace(taking: &turn)
+        // Within the turn, so that the next command can count on this member.
+        RestoreInterruption.enter(.finished)
+        try admin.awaitReturn(of: returning, asVoters: becomesVoter)
+    }
+
+    /// Returns the member's name if it starts again by itself, and whether it then promotes itself.
+    private func replace(taking turn: inout MemberStopTurn?) throws(ExitError) -> ([String], Bool) {
         if let snapshot { try admin.checkSnapshot(snapshot) }
         let directories = try admin.directories()
         let replacement = try offline { () throws(ToolError) in try RestoreInterruption.replacement(directories, [member.name]) }
         var data = try offline { () throws(ToolError) in try RejoiningData(replacement, name: member.name) }
+        _ = try findMajority()
+        turn = try MemberStopTurn(admin)
         let (list, witness) = try findMajority()
+        _ = try admin.find(member, in: list)
         let source = try load(into: &data, list, witness)
         // A founder whose place another member has taken, such as a spare, would be one voter too many.
         let hasPlace = admin.founders.contains { $0.name == member.name } && list.members.count { !$0.isLearner } < admin.founders.count
-        let isLearner = list.find(member)?.isLearner ?? !hasPlace
+        // A member that promotes itself costs no quorum while it catches up.
+        let own: MachineSettings? = admin.machine?.settings.credentials?.settings
+        let promotesItself: Bool = own?.staysLearner == false
+        let isLearner = promotesItself || list.find(member)?.isLearner ?? !hasPlace
         try stop(list.find(member), replacement)
+        try compare(directories)
         RestoreInterruption.enter(.replacing)
         let id = try renew(asLearner: isLearner)
         let kept = try offline { () throws(ToolError) in
@@ -56,8 +74,8 @@ struct MemberRestore {
         }
         Terminal.print("Restored \(member.name) as member \(GoText.hex(id)); \(source)\nIts earlier data is kept as \(kept)\n")
         if replacement.returning.isEmpty { Terminal.error("Start \(member.name) now, unless it is restarted automatically\n") }
-        if isLearner, list.find(member) == nil { Terminal.print("It is a learner: `promote \(member.name)` makes it a voter\n") }
-        return replacement.returning
+        if isLearner, own == nil, list.find(member) == nil { Terminal.print("It is a learner: `promote \(member.name)` makes it a voter\n") }
+        return (replacement.returning, promotesItself && list.members.count { !$0.isLearner } > 2)
     }
 
     /// The members, and another one that answers. The others have to be a majority, since this member is stopped first.
@@ -70,9 +88,21 @@ struct MemberRestore {
         guard others.count > voters.count / 2 else {
             throw ExitError(
                 ExitError.Status.error,
-                "without \(member.name), \(others.count) of \(voters.count) voting members answer, which is no majority. \(advice)")
+                "without \(member.name), \(others.count) of \(voters.count) voting members answer, which is no majority. \(advice)"
+                    + (admin.machine?.silenceNote ?? ""))
         }
         return (list, others[0])
+    }
+
+    /// Shows both sides. The member may have the last copy of the data, if the others have started again without it.
+    private func compare(_ directories: MemberDirectories) throws(ExitError) {
+        guard let own = StoredAmount(directory: directories.path(member.name)), let cluster = StoredAmount.ask(try admin.command.client())?.amount
+        else { return }
+        Terminal.error("\(member.name) has \(own). The cluster has \(cluster)\n")
+        guard cluster.keys == 0, cluster.revision < own.revision, own.keys ?? 0 > 0 else { return }
+        try admin.confirm(
+            "The cluster has none of these keys. Replace them anyway?",
+            otherwise: "replace the keys of \(member.name) with an empty cluster's. To keep them, stop the other members, and restore from this one")
     }
 
     /// Stops the member. Fails if it runs on another folder, because it would be removed from the cluster and never get the restored data.

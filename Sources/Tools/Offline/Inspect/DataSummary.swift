@@ -8,8 +8,8 @@ import Storage
 
 /// Describes a snapshot or a copy of a member's data, so that an operator can notice a wrong one.
 package struct DataSummary {
-    private var revision: Int64 = 1
-    private var keyCount: Int = 0
+    package private(set) var revision: Int64 = 1
+    package private(set) var keyCount: Int = 0
     package private(set) var members: [ClusterMember] = []
     /// The number of the data directory that the snapshot was saved from, if the file has it.
     package private(set) var origin: UInt64?
@@ -19,7 +19,9 @@ package struct DataSummary {
     /// It is the directory of a member that has started without data, and has not received any.
     package var hasNeverServed: Bool { revision == 1 && members.allSatisfy(\.clientURLs.isEmpty) }
 
-    package init(of path: String) throws(ToolError) { try self.init(OpenedDatabase(StoredFiles(path, logFlag: nil), identityPath: nil)) }
+    package init(of path: String, takesUncommitted: Bool = false) throws(ToolError) {
+        try self.init(OpenedDatabase(StoredFiles(path, logFlag: nil, takesUncommitted: takesUncommitted), identityPath: nil))
+    }
 
     /// Reads all rows once.
     package init(_ source: OpenedDatabase) throws(ToolError) {

@@ -1,17 +1,22 @@
 import Cluster
 import CommandLine
+import DataFiles
 import EtcdBase
 import EtcdPlatform
 import MemberFlags
 import Offline
+import EtcdWire
+import StateMachine
 
 /// Where the new data of a whole cluster comes from.
 extension DataReplacement {
     /// Builds a new cluster with the data of a snapshot. Members that are in neither list get no data, and those on other machines get it
     /// from the leader. A `revisionBump` also marks all earlier revisions as compacted. Without a token, the members get a `RestoredIdentity`.
+    /// `replaces`: the members of that cluster are fenced when they meet the new one. Nothing is built unless `isApproved` returns true.
     package func prepare(
         snapshot: String, voters: [EtcdConfiguration.Member], learners: [EtcdConfiguration.Member], token given: String?, revisionBump: UInt64,
-        replacedRevision: Int64, skipsHashCheck: Bool, identityPath: String?, takesUncommitted: Bool
+        replacedRevision: Int64, skipsHashCheck: Bool, identityPath: String?, takesUncommitted: Bool, replaces: ClusterID? = nil,
+        isApproved: (DataSummary?) -> Bool = { _ in true }
     ) throws(ToolError) {
         // A restore begins another history. By the id, backups and members of the earlier one are kept apart from it.
         let clusterID = ClusterID(Entropy.number())
@@ -29,6 +34,7 @@ extension DataReplacement {
         if summary?.hasNeverServed == true, directories.contains(directory: snapshot) {
             throw ToolError("\(snapshot) has never had the cluster's data. Nothing was changed. Restore from a member that has its data, or a backup")
         }
+        guard isApproved(summary) else { return }
         for founder in founders where names.contains(founder.name) {
             var restore = SnapshotRestore(
                 snapshot: snapshot, name: founder.name, dataDirectory: staging(founder.name), walDirectory: nil,
@@ -37,8 +43,29 @@ extension DataReplacement {
             restore.replacedRevision = replacedRevision
             restore.bboltPurpose = try RestoredCheckpoint.purpose()
             try restore.run(from: source) { _, _ in }
+            guard let replaces else { continue }
+            try noteSuccession(of: founder.name, after: replaces, memberRevision: directories.contains(directory: snapshot) ? summary?.revision : nil)
         }
         source.findings.tell()
+    }
+
+    /// A machine may have been switched off during several restores.
+    private func noteSuccession(of name: String, after cluster: ClusterID, memberRevision: Int64?) throws(ToolError) {
+        let built: String = staging(name) + "/member"
+        var descent: Descent = DataDirectory.descent(inMember: built) ?? Descent().child
+        let earlier: [UInt64] = DataDirectory.descent(inMember: directories.path(name) + "/member")?.replacedClusters ?? []
+        descent.replacedClusters = [cluster.rawValue] + earlier.prefix(7)
+        descent.memberRevision = memberRevision ?? 0
+        try reported { try DataDirectory.write(descent, inMember: built) }
+    }
+
+    /// Builds an empty cluster whose only member is `member`.
+    package func prepare(founding member: EtcdConfiguration.Member) throws(ToolError) {
+        let urls: [String] = member.peerURLs.map(\.text)
+        let founder = ClusterMember(id: Identity.member(peerURLs: urls, token: "founded-\(Entropy.number())"), name: member.name, peerURLs: urls)
+        let log: FoundLog = .init(founders: [founder], me: founder.id)
+        try RejoiningData(self, name: member.name).finish(
+            memberID: founder.id.rawValue, clusterID: log.clusterID.rawValue, entries: log.entries, state: log.state)
     }
 
     /// Copies what an earlier restore of the whole cluster has kept. That stays where it is.
@@ -71,6 +98,19 @@ extension DataReplacement {
         _ = try directories.members(keepingData: kept)
         StandardStreams.errorLine("\(kept) has \(directories.describe(kept: kept))")
         movedCopy = kept
+    }
+
+    /// To be called after `stopMembers`, for the one member of a machine. The members that still have the data which is put aside must not fence
+    /// the copy. That is safe, because the two clusters cannot both have a majority of the same machines.
+    package func overruleCurrentData(inKept kept: String) throws(ToolError) {
+        let (current, copy): (String, String) = (directories.path(names[0]) + "/member", directories.keptData(names[0], kept))
+        guard let descent = DataDirectory.descent(inMember: current), let cluster = directories.owner(ofKeptLog: names[0], kept)?.cluster,
+            descent.replacedClusters.contains(cluster.rawValue)
+        else { return }
+        try reported {
+            try DataDirectory.overrule(descent.origin ^ descent.number, inMember: copy)
+            try directories.owner?.takeTree(copy)
+        }
     }
 
     private static func copyTree(_ source: String, to target: String, without: Set<String> = []) throws(FileError) {

@@ -16,14 +16,23 @@ package struct FileOwner: Equatable, Sendable {
         (self.user, self.group) = (user, group)
     }
 
+    /// From /etc/passwd, because a static program has no name service.
+    package init?(account: String) {
+        let rows: [[Substring]] = (Files.systemText("/etc/passwd") ?? "").split(separator: "\n").map {
+            $0.split(separator: ":", omittingEmptySubsequences: false)
+        }
+        guard let row = rows.first(where: { $0.count > 3 && $0[0] == account }) else { return nil }
+        self.init("\(row[2]):\(row[3])")
+    }
+
     /// Nil if there is no such file.
-    init?(of path: String) {
+    package init?(of path: String) {
         var status = stat()
         guard unsafe stat(path, &status) == 0 else { return nil }
         (user, group) = (status.st_uid, status.st_gid)
     }
 
-    func take(_ path: String) throws(FileError) {
+    package func take(_ path: String) throws(FileError) {
         guard FileOwner(of: path) != self else { return }
         guard unsafe lchown(path, user, group) == 0 else { throw FileError("give user \(user)", path, code: errno) }
     }
@@ -35,9 +44,9 @@ package struct FileOwner: Equatable, Sendable {
         for name in try Files.list(path) { try takeTree(path + "/" + name) }
     }
 
-    /// Has no effect unless this process runs as root and `path` is an ordinary file.
+    /// Has no effect unless this process runs as root and `path` is an ordinary file or a folder.
     package static func giveToOwnerOfFolder(_ path: String) throws(ToolError) {
-        guard geteuid() == 0, (try? Files.kind(path)) == .file else { return }
+        guard geteuid() == 0, [.file, .directory].contains(try? Files.kind(path)) else { return }
         try reported { try FileOwner(of: Files.directory(of: path))?.take(path) }
     }
 }

@@ -2,7 +2,7 @@ import Cluster
 import EtcdBase
 import EtcdWire
 
-// The rules of the module `Cluster`, for tools that use the client library. Both modules have a type `ClusterMember`, so no module imports both.
+// The rules of the module `Cluster`, for tools that use the client library. Both modules have a type `ClusterMember`, so no file imports both.
 
 extension [Etcdserverpb.Member] {
     /// Reads the answer to GET /members at a peer URL. Nil if it is no list of members.
@@ -42,4 +42,11 @@ extension Sitepb.SiteResponse {
         found.take(history)
         return found
     }
+}
+
+extension Etcdserverpb.Member {
+    /// See `RestoredIdentity`.
+    package func isRestored(in cluster: ClusterID) -> Bool { RestoredIdentity.isRestored(MemberID(id), at: peerURLs, in: cluster) }
+
+    package func isAwaited(in cluster: ClusterID) -> Bool { RestoredIdentity.isAwaited(self, in: cluster) }
 }

@@ -39,6 +39,11 @@ extension MemberDirectories {
         return members.ordered { (time($0.key), $0.key) < (time($1.key), $1.key) }.map { ($0.key, $0.value) }
     }
 
+    /// Of the copies `name`, `name.2` and so on. One machine may have left a cluster more often than the others.
+    package func newestCopy(like name: String) -> String {
+        kept.map(\.name).last { $0 == name || $0.hasPrefix(name + ".") && Int($0.dropFirst(name.count + 1)) != nil } ?? name
+    }
+
     /// The members that have something under this name.
     private func members(keeping name: String) throws(ToolError) -> [String] {
         if let found = kept.first(where: { $0.name == name }) { return found.members }

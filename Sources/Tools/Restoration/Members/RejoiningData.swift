@@ -93,6 +93,11 @@ package struct RejoiningData {
 
     /// Completes the directory, for the id under which the cluster has added the member.
     package func finish(memberID: UInt64, clusterID: UInt64) throws(ToolError) {
+        try finish(memberID: memberID, clusterID: clusterID, entries: [], state: HardState())
+    }
+
+    /// A founder's log has its first entries.
+    func finish(memberID: UInt64, clusterID: UInt64, entries: [Entry], state: HardState) throws(ToolError) {
         let metadata = WALMetadata(memberID: MemberID(memberID), clusterID: ClusterID(clusterID))
         try reported {
             if let base {
@@ -101,7 +106,7 @@ package struct RejoiningData {
                 try log.save(base.record, HardState(term: base.term, vote: .zero, commit: base.index))
             } else {
                 try Backend.open(path: database, mapBytes: 1 << 20).makeWriter().sync()
-                _ = try WALWriter.create(member + "/wal", metadata: metadata)
+                _ = try WALWriter.create(member + "/wal", metadata: metadata, entries: entries, state: state)
             }
             try Files.syncDirectory(member + "/snap")
             try Files.syncDirectory(member)

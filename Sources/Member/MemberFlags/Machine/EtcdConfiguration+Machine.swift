@@ -1,0 +1,25 @@
+import CommandLine
+
+/// The settings of a member that `etcd-admin init` or `join` sets up.
+extension EtcdConfiguration {
+    /// Adds the variables that follow from the credentials in the data directory, if it has any. The user's own settings take precedence.
+    static func credentials(completing variables: inout Variables, _ settings: FlagSettings) throws(UsageError) -> MachineCredentials? {
+        func given(_ flag: String) -> String? { settings.text(flag).isEmpty ? variables[variable(flag)] : settings.text(flag) }
+        guard given("config-file") == nil, let directory = given("data-dir"), let found = try MachineCredentials(in: directory) else { return nil }
+        for (flag, value) in found.settings.defaults(found) where !settings.isSet(flag) && variables[variable(flag)] == nil {
+            variables[variable(flag)] = value
+        }
+        variables[variable("join-when-added")] = nil
+        return found
+    }
+
+    private static func variable(_ flag: String) -> String { EtcdFlags.set.definition(of: flag)?.environmentName(prefix: "ETCD") ?? "" }
+
+    mutating func take(_ found: MachineCredentials) {
+        credentials = found
+        awaitsSetup = true
+        (initialCluster, initialClusterState, discovery) = (found.members, .existing, nil)
+        clientSecurity.hasOwnAuthority = clientSecurity.authoritiesFile == found.authoritiesFile
+        peerSecurity.hasOwnAuthority = peerSecurity.authoritiesFile == found.authoritiesFile
+    }
+}

@@ -1,0 +1,39 @@
+import CommandLine
+import EtcdBase
+import EtcdPlatform
+
+/// The variables of the member on this machine, as a tool finds them: in its own environment, as in a container, or in the file of the systemd unit.
+package struct MemberEnvironment {
+    package private(set) var variables: Variables = .init(ProcessEnvironment.all)
+    /// Nil: all of them are in the environment.
+    package let file: String?
+
+    private static let unitFile: String = "/etc/default/etcd"
+
+    package var dataDirectory: String? { variables["ETCD_DATA_DIR"] }
+
+    package init() throws(UsageError) {
+        let usesUnit: Bool = variables["ETCD_DATA_DIR"] == nil && Files.stamp(Self.unitFile) != nil
+        file = variables["ETCD_ENVIRONMENT_FILE"] ?? (usesUnit ? Self.unitFile : nil)
+        if let file { try variables.take(file: file) }
+    }
+}
+
+/// How the tools on a machine that `etcd-admin` has set up reach their cluster, and log in as root.
+package struct LocalLogin {
+    /// The own member is first.
+    package let endpoints: [String]
+    /// Nil if clients use no TLS.
+    package let files: (authorities: String, root: String)?
+
+    /// Nil unless this user can read the machine's credentials, and each of `given` is a member of its cluster.
+    package init?(endpoints given: [String]) {
+        guard let directory = (try? MemberEnvironment())?.dataDirectory, let credentials = try? MachineCredentials(in: directory) else { return nil }
+        let own: MachineSettings = credentials.settings
+        let hosts: [String] = [own.address] + credentials.members.flatMap(\.peerURLs).map(\.host).filter { $0 != own.address }
+        let known: [String] = (hosts + ["127.0.0.1", "localhost"]).flatMap { [own.clientURL(at: $0), HostAndPort($0, 2379).description] }
+        guard given.allSatisfy({ known.contains($0.withoutOuterWhitespace) }) else { return nil }
+        endpoints = hosts.map(own.clientURL(at:))
+        files = own.isInsecure ? nil : (credentials.authoritiesFile, credentials.rootFile)
+    }
+}

@@ -1,0 +1,78 @@
+import CommandLine
+import EtcdBase
+import EtcdPlatform
+import EtcdWire
+import EtcdctlCore
+import Glibc
+import MemberFlags
+import Offline
+import Restoration
+
+/// `etcd-admin invite`: prints an `Invitation`. It changes nothing, and needs no quorum, so that it also works in the middle of a restore.
+enum InviteCommand {
+    static var command: Command {
+        Command(
+            "invite <name> <address>", "Print an invitation with which another machine can join the cluster",
+            text: """
+                The invitation is valid for one hour, and only at that address. Keep it secret, because it gives access to the CA's key.
+                If a member with this name and address has lost its disk, the invited machine replaces it.
+                """, examples: "etcd-admin invite m2 10.0.0.2 > m2.invitation",
+            flags: [.bool("learner", "the member stays a learner, and does not promote itself")]
+        ) { invocation throws(ExitError) in
+            guard invocation.arguments.count == 2 else { throw .arguments("give the member's name and its address, as in: invite m2 10.0.0.2") }
+            var invited: MachineSettings = try usage { () throws(UsageError) in
+                try MachineSettings(name: invocation.arguments[0], address: invocation.arguments[1])
+            }
+            invited.staysLearner = invocation.bool("learner")
+            let text: String = try invitation(for: invited, AdminContext(invocation, needsEndpoints: false)).text
+            protectOutput()
+            Terminal.print(text)
+            try StandardStreams.checkOutput()
+        }
+    }
+
+    private static func invitation(for invited: MachineSettings, _ admin: AdminContext) throws(ExitError) -> Invitation {
+        let (machine, credentials): (Machine, MachineCredentials) = try Machine.withCredentials(admin, for: "invite")
+        let authorities: MachineAuthorities = try offline { () throws(ToolError) in try reported { try credentials.authorities() } }
+        guard authorities.stage == .settled else { throw .refusal("the CA is being rotated. Run `rotate-ca finish` first") }
+        let own: Machine.Answer = try awaitOwnMember(machine, admin.wait)
+        let url: String = invited.peerURL.text
+        let started: [Etcdserverpb.Member] = own.members.filter {
+            !$0.clientURLs.isEmpty || $0.isAwaited(in: own.cluster) && MachineSettings.isName($0.name)
+        }
+        if let other = started.first(where: { ($0.name == invited.name) != $0.peerURLs.contains(url) }) {
+            throw .refusal(
+                "the cluster has the member \(GoText.quote(other.name)) at \(other.peerURLs.joined(separator: ",")). Choose another name and address, "
+                    + "or remove that member first")
+        }
+        let replaced: Etcdserverpb.Member? = started.first { $0.name == invited.name && !$0.clientURLs.isEmpty }
+        if replaced != nil {
+            guard machine.ask([invited.peerURL]).allSatisfy({ $0.cluster != own.cluster }) else {
+                throw .refusal(
+                    "\(invited.name) is a member, and is running. To replace its data, run `restore-member \(invited.name)` on its machine")
+            }
+            Terminal.error("\(invited.name) is a member that does not answer. The invited machine will replace it\n")
+        }
+        let others: [TransportURL] = own.members.filter { !$0.clientURLs.isEmpty }.flatMap(\.peerURLs).compactMap { try? TransportURL($0) }
+        let terms: Invitation.Terms = .init(invited, cluster: own.cluster, replaced: MemberID(replaced?.id ?? 0))
+        let urls: [TransportURL] = [own.url] + others.filter { $0 != own.url && $0 != invited.peerURL }
+        return try offline { () throws(ToolError) in try reported { try Invitation(terms, peerURLs: urls, by: authorities.signer) } }
+    }
+
+    /// It may have been started just now.
+    private static func awaitOwnMember(_ machine: Machine, _ wait: Interval) throws(ExitError) -> Machine.Answer {
+        let limit: Instant = Clock.now + min(wait, .seconds(10))
+        while Clock.now < limit {
+            if let answer = machine.ask(machine.member.peerURLs).first, answer.sender != nil { return answer }
+            Waker().park(until: Clock.now + .milliseconds(250))
+        }
+        let reason: String = machine.failures.values.first ?? "it has not received the cluster's data"
+        throw .refusal("this machine's member \(machine.name) does not answer (\(reason)). Start it, or run this command on another member's machine")
+    }
+
+    /// The shell has made the file with the user's umask.
+    private static func protectOutput() {
+        var status: stat = .init()
+        if unsafe fstat(1, &status) == 0, status.st_mode & S_IFMT == S_IFREG { _ = fchmod(1, 0o600) }
+    }
+}

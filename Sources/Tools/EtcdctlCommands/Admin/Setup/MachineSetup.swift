@@ -1,0 +1,126 @@
+import CommandLine
+import EtcdBase
+import EtcdPlatform
+import EtcdctlCore
+import MemberFlags
+import Offline
+import Restoration
+
+/// The steps that `init` and `join FILE` share: they check the machine, and put the member's credentials and data in place.
+struct MachineSetup {
+    let settings: MachineSettings
+    let replacement: DataReplacement
+    /// What the machine has before this command.
+    let present: MachineCredentials?
+    private let admin: AdminContext
+    private let environment: MemberEnvironment
+
+    var member: EtcdConfiguration.Member { EtcdConfiguration.Member(name: settings.name, peerURLs: [settings.peerURL]) }
+    var directories: MemberDirectories { replacement.directories }
+
+    /// Of the systemd unit. Its sample settings name the folder `m1` in it.
+    private static let stateDirectory: String = "/var/lib/etcd"
+
+    init(_ settings: MachineSettings, _ admin: AdminContext) throws(ExitError) {
+        (self.settings, self.admin) = (settings, admin)
+        environment = try usage { () throws(UsageError) in try MemberEnvironment() }
+        try Self.checkAddress(settings)
+        let owner: FileOwner? = try admin.owner() ?? (environment.file == nil ? nil : .ofUnit)
+        let path: String = try Self.dataDirectory(for: settings, environment, owner)
+        present = try usage { () throws(UsageError) in try MachineCredentials(in: path) }
+        var directories: MemberDirectories = try offline { () throws(ToolError) in
+            try MemberDirectories(dataDirectory: path, name: settings.name, owner: owner ?? FileOwner(of: path))
+        }
+        directories.holdTheirLogs = true
+        guard present != nil || !directories.hasData else {
+            throw .refusal("\(path) has the data of a member whose settings you manage yourself. Use another data directory or volume")
+        }
+        // Those in the unit's file are overridden.
+        if let name = MachineSettings.ownVariables.first(where: { Variables(ProcessEnvironment.all)[$0] != nil }) {
+            throw .refusal("\(name) is set, and this command chooses that setting. Remove it from .env or the environment")
+        }
+        if let name = ["ETCD_CONFIG_FILE", "ETCD_WAL_DIR"].first(where: { [environment] in environment.variables[$0] != nil }) {
+            throw .refusal("\(name) is set in \(environment.file ?? "the environment"), and may name a member's data. Remove it first")
+        }
+        replacement = try offline { () throws(ToolError) in try RestoreInterruption.replacement(directories, [settings.name]) }
+    }
+
+    /// Finds a command that is run on the wrong machine.
+    private static func checkAddress(_ settings: MachineSettings) throws(ExitError) {
+        guard let address = SocketAddress(numericHost: settings.address, port: 0) else { return }
+        do throws(SystemError) { _ = try Listener(address, Socket.ListenOptions()) } catch {
+            throw .refusal("\(settings.address), the address of \(settings.name), is not an address of this machine (\(error))")
+        }
+    }
+
+    private static func dataDirectory(for settings: MachineSettings, _ environment: MemberEnvironment, _ owner: FileOwner?) throws(ExitError)
+        -> String
+    {
+        guard environment.file != nil || environment.dataDirectory != nil else {
+            throw .arguments("this machine has no /etc/default/etcd. Install the package, or set ETCD_DATA_DIR for this command and for the member")
+        }
+        var path: String = environment.dataDirectory ?? stateDirectory + "/default"
+        let isUnused: Bool = ["/member", "/credentials"].allSatisfy { Files.stamp(path + $0) == nil }
+        let isSample: Bool = environment.dataDirectory == nil || path == stateDirectory + "/m1" && environment.variables["ETCD_NAME"] != nil
+        if environment.file != nil, isUnused, isSample { path = "\(stateDirectory)/\(settings.name)" }
+        // The member's user must get through each folder that is made here.
+        var missing: [String] = []
+        while case let folder = missing.last.map(Files.directory) ?? path, Files.stamp(folder) == nil, !missing.contains(folder) {
+            missing.append(folder)
+        }
+        try offline { () throws(ToolError) in
+            try reported {
+                try Files.makeDirectories(path)
+                for folder in missing { try owner?.take(folder) }
+            }
+        }
+        return path
+    }
+
+    func stage(_ authorities: MachineAuthorities, as settings: MachineSettings, members: [EtcdConfiguration.Member] = []) throws(ExitError)
+        -> MachineCredentials
+    {
+        try offline { () throws(ToolError) in
+            try reported { try MachineCredentials(at: replacement.stagedCredentials, settings, authorities, members: members) }
+        }
+    }
+
+    /// Stops a running member, which then starts again by itself. Returns the name under which its data is kept, if it had any.
+    func install() throws(ExitError) -> String? {
+        let earlier: ClusterID? = directories.owner(ofLog: settings.name)?.cluster
+        try offline { () throws(ToolError) in try replacement.stopMembers(timeout: admin.wait) }
+        RestoreInterruption.enter(.replacing)
+        return try offline { () throws(ToolError) in
+            if let file = environment.file { try reported { try adapt(file) } }
+            return try replacement.commitWithCredentials(keepingAs: earlier.map(MachineRestore.name))
+        }
+    }
+
+    /// Leaves the unit no way to found a cluster by itself. The user's other settings stay.
+    private func adapt(_ file: String) throws {
+        let wanted: [String: String] = ["ETCD_DATA_DIR": directories.root, "ETCD_JOIN_WHEN_ADDED": "true"]
+        let replaced: [String] = MachineSettings.ownVariables + wanted.keys
+        guard replaced.contains(where: { environment.variables[$0] != wanted[$0] }) else { return }
+        // A later assignment overrides an earlier one, and an empty value sets nothing. So no line of the user's has to be understood here.
+        let lines: [String] = replaced.filter { environment.variables[$0] != wanted[$0] }.ordered().map { "\($0)=\(Self.quoted(wanted[$0] ?? ""))\n" }
+        let text: String = "\n# Added by etcd-admin. The member's name, addresses and certificates are in its data directory.\n" + lines.joined()
+        let output: FileDescriptor = try FileDescriptor(file, .write)
+        try output.write(Bytes(text).span, at: output.size())
+        try output.sync()
+    }
+
+    private static func quoted(_ text: String) -> String {
+        text.allSatisfy { $0.isLetter || $0.isNumber || "/._-".contains($0) }
+            ? text : "\"" + text.map { "\"\\`$".contains($0) ? "\\\($0)" : "\($0)" }.joined() + "\""
+    }
+
+    var startCommand: String {
+        if let compose = ComposeEnvironment()?.command { return "`\(compose) up --detach --wait`" }
+        return environment.file == nil ? "`etcd`, with the same ETCD_DATA_DIR and ETCD_JOIN_WHEN_ADDED=true" : "`systemctl enable --now etcd`"
+    }
+}
+
+/// Reads settings whose mistakes end the tool.
+func usage<Value>(_ body: () throws(UsageError) -> Value) throws(ExitError) -> Value {
+    do throws(UsageError) { return try body() } catch { throw .arguments(error.message) }
+}

@@ -35,23 +35,11 @@ extension Diagnosis {
         // Members whose services are not known share one command.
         adapted.commands = finding.commands.enumerated().filter { $0 == 0 || finding.commands[$0 - 1] != $1 }.map(\.element)
         guard let compose = facts.compose?.command else { return adapted }
-        if isAmidRestore, [.noQuorum, .noTolerance, .memberDown].contains(finding.name) {
-            adapted.cure =
-                "Run join on each machine that has not joined the restored cluster. If you are undoing a restore, run put-back there instead. "
-                + "See docs/guide/restore.md, \"Restore with Compose on several machines\"."
-            adapted.commands = ["\(compose) run --rm etcd-admin join  # changes nothing on a machine that has joined"]
-            return adapted
-        }
         adapted.commands = adapted.commands.map { onHost($0, compose: compose) } + replacements(for: finding)
         let isShortOfSpace: Bool = finding.name == .noSpace || finding.name == .lowSpace
         let settings: String = isOfRepository ? "compose/.env" : "the members' environment"
         if isShortOfSpace { adapted.cure += " With Compose, set the quota as ETCD_QUOTA_BACKEND_BYTES in \(settings), and run up again." }
         return adapted
-    }
-
-    /// With one member on each machine, the address of a listed member belongs to another cluster.
-    private var isAmidRestore: Bool {
-        !isOfRepository && facts.members.contains { $0.failures[.status]?.hasPrefix("another cluster answers") == true }
     }
 
     /// The service in which the caller runs, as far as its variables show it.
@@ -87,8 +75,6 @@ extension Diagnosis {
             guard let service = composeService(of: member) else { return nil }
             let name: String = Self.word(member.listed.name)
             let isOnOwnMachine: Bool = service == Self.singleService && name != service
-            // A restore on several machines lists the other members before they have run.
-            if isOnOwnMachine, member.listed.clientURLs.isEmpty { return "# After a restore, on \(name): \(admin) join" }
             guard !lacksQuorum else { return nil }
             return "# To replace the member's data\(isOnOwnMachine ? ", on \(name)" : ""): \(admin) restore-member \(name)"
         }

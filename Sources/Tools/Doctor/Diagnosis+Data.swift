@@ -213,13 +213,23 @@ extension Diagnosis {
     // MARK: Versions
 
     mutating func checkVersions() {
-        let groups = Dictionary(grouping: answering) { $0.status?.version ?? "" }.filter { !$0.key.isEmpty }.mapValues { $0.map(\.id) }
+        let builds: [String] = answering.compactMap(\.metrics).filter(\.isOurs).map(Self.build)
+        let hasSeveralBuilds: Bool = Set(builds).count > 1
+        func version(_ member: Member) -> String {
+            guard hasSeveralBuilds, let metrics = member.metrics, metrics.isOurs else { return member.status?.version ?? "" }
+            return "\(member.status?.version ?? "") (\(Self.build(metrics)))"
+        }
+        let groups = Dictionary(grouping: answering, by: version).filter { !$0.key.isEmpty }.mapValues { $0.map(\.id) }
             .ordered { ($0.value.count, $0.key) > ($1.value.count, $1.key) }
         guard groups.count > 1 else { return }
         let evidence = "the members run different versions: " + groups.map { "\($0.key) on \(labels($0.value))" }.joined(separator: "; ")
         let cure =
             "Finish the upgrade, one member at a time, and run `etcdctl member can-stop` before stopping each member. See docs/guide/upgrades.md."
         findings.append(Finding(.mixedVersions, .warning, groups.dropFirst().flatMap(\.value), evidence, cure: cure))
+    }
+
+    private static func build(_ metrics: ScrapedMetrics) -> String {
+        metrics.labels(.build, "commit").first.map { "commit " + word(String($0.prefix(40))) } ?? "a build that does not tell its commit"
     }
 
     mutating func checkRollback() {

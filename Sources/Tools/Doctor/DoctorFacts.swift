@@ -44,6 +44,10 @@ package struct DoctorFacts {
         var reads: [Sample<Double>] = []
         var clocks: [ClockOffset.Source: ClockOffset] = [:]
         var hash: Hash?
+        /// Its address answers that it has no data, and waits.
+        var waitsWithoutData: Bool = false
+        /// The other cluster that answers at its address.
+        var successor: Etcdserverpb.ResponseHeader?
         /// Why the member has not answered such a question.
         var failures: [Question: String] = [:]
     }

@@ -36,7 +36,9 @@ package final class Examination {
         var members: Set<UInt64> = []
         var failures: [DoctorFacts.Question: String] = [:]
         var clock: DoctorFacts.ClockOffset?
-        var isOfOtherCluster = false
+        var isOfOtherCluster: Bool { otherCluster != nil }
+        var otherCluster: Etcdserverpb.ResponseHeader?
+        var waitsWithoutData: Bool = false
         /// By the last metrics that it gave.
         var fencedMember: UInt64?
 
@@ -190,7 +192,10 @@ package final class Examination {
                 guard facts.members.isEmpty, let metrics, let own = metrics.memberID, metrics[.isLearner] != 1 else { return }
                 let peers = metrics.members(.knownPeers, "Remote")
                 guard metrics.isOurs || !peers.isEmpty else { return }
-                facts.members = Set(peers + [own]).ordered().map { id in .init(listed: .with { ($0.id, $0.name) = (id, GoText.hex(id)) }) }
+                func name(_ id: UInt64) -> String {
+                    metrics.series[.awaitedMembers]?.first { $0.label("Remote") == GoText.hex(id) }?.label("name") ?? GoText.hex(id)
+                }
+                facts.members = Set(peers + [own]).ordered().map { id in .init(listed: .with { ($0.id, $0.name) = (id, name(id)) }) }
             }
         }
         wait(until: Clock.now + patience) { open == 0 || !facts.members.isEmpty }
@@ -314,6 +319,7 @@ package final class Examination {
                 }
                 let metrics = ScrapedMetrics(page: response.body.span.array)
                 if metrics.memberID == nil { address.failures[.metrics] = "\(url.text)/metrics is no member's page (status \(response.status))" }
+                address.waitsWithoutData = metrics[.waitsWithoutData] == 1
                 address.fencedMember = [["fenced"], ["diverged"]].contains(metrics.labels(.status, "status")) ? metrics.memberID : nil
                 done(metrics)
             }
@@ -344,7 +350,7 @@ package final class Examination {
         guard let header else { return nil }
         if facts.clusterID == 0 { facts.clusterID = header.clusterID }
         guard header.clusterID == facts.clusterID else {
-            address.isOfOtherCluster = true
+            if header.revision >= address.otherCluster?.revision ?? 0 { address.otherCluster = header }
             guard given.contains(address.endpoint) else { return nil }
             mistake = .arguments("the endpoints belong to different clusters: \(GoText.hex(facts.clusterID)), \(GoText.hex(header.clusterID))")
             return nil
@@ -381,6 +387,7 @@ package final class Examination {
 
     private func failure(_ question: DoctorFacts.Question, at address: Address) -> String {
         if address.isOfOtherCluster { return "another cluster answers at \(address.endpoint)" }
+        if address.waitsWithoutData { return "the member at \(address.endpoint) has no data, and its log says what it waits for" }
         return address.failures[question] ?? "no answer from \(address.endpoint)" + (connectionError(address).map { ": " + $0 } ?? " in time")
     }
 
@@ -393,6 +400,7 @@ package final class Examination {
             facts.members[position].clocks[.peerPort] = listeners.clocks[member.id]
             guard let address = route(to: member.id) ?? addresses.first(where: { advertiser($0) == member.id }) else { continue }
             if address.members == [member.id] { facts.members[position].clocks[.dateField] = address.clock }
+            (facts.members[position].waitsWithoutData, facts.members[position].successor) = (address.waitsWithoutData, address.otherCluster)
             facts.members[position].failures.merge(address.failures) { _, new in new }
             facts.members[position].failures[.status] = failure(.status, at: address)
         }

@@ -25,6 +25,16 @@ package struct Finding {
         /// - Severity: warning; critical if the unfenced members have no quorum
         /// - Threshold: `etcdMemberFenced`
         case fenced
+        /// A restore on several machines is not complete. The finding has the next command for each machine.
+        /// - Severity: warning; critical without a quorum
+        case restoreUnderWay = "restore-under-way"
+        /// So many voters run without data that the others are no majority. Or the cluster is empty, although a backup or another cluster at a
+        /// member's address has data.
+        /// - Severity: critical
+        case dataLost = "data-lost"
+        /// The cluster has one voter, and a learner waits for a third member before it promotes itself.
+        /// - Severity: warning
+        case awaitingVoter = "awaiting-voter"
         /// Neither `doctor` nor the other members get a response from a member, or a member was added but has not started.
         /// - Severity: warning
         case memberDown = "member-down"
@@ -80,13 +90,16 @@ package struct Finding {
         /// - Severity: warning
         /// - Threshold: etcd's own warning at 1 s
         case clockSkew = "clock-skew"
-        /// The members report different versions.
+        /// The members report different versions, or etcd-swift members were built from different commits.
         /// - Severity: warning
         case mixedVersions = "mixed-versions"
         /// A member's memory limit is more than a tenth below the highest limit in the cluster. Only etcd-swift members report their limit. See
         /// docs/reference/resources.md#memory.
         /// - Severity: warning
         case unequalMemory = "unequal-memory"
+        /// The members have different values of `--quota-backend-bytes`.
+        /// - Severity: warning
+        case unequalQuotas = "unequal-quotas"
         /// `--keep-bbolt` is set, but a rollback is impossible or will soon become impossible. See docs/guide/upgrades.md#roll-back-a-trial.
         /// - Severity: warning
         case rollbackAtRisk = "rollback-at-risk"

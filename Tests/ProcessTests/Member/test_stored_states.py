@@ -11,6 +11,7 @@ import sys
 import pytest
 
 from etcdtest import paths
+from etcdtest.machines import Machines
 from etcdtest.pair import http
 from etcdtest.sites import SHUT_OUT
 from etcdtest.stored_folder import Member, StoredFolder, kill, start, stop
@@ -286,6 +287,18 @@ def test_a_restore_of_one_machine_can_be_undone(folder, facts):
     assert folder.admin_of_machine(member, "kept").startswith(f"{kept}: m1")
     folder.admin_of_machine(member, "put-back", kept)
     check_continues(facts["later"], member)
+
+
+@opens("credentials")
+def test_a_machine_keeps_its_credentials_its_rotation_and_its_first_password(folder, facts):
+    """The certificates may have expired since, and are then renewed."""
+    with Machines(folder.path, network=facts["network"]) as site:
+        rebuilt, unstarted = site.machine(1).start(), site.machine(2).start()
+        assert rebuilt.value("key") == "rebuilt"
+        rebuilt.admin("rotate-ca", "finish")
+        rebuilt.admin("put-back", f"cluster-{facts['cluster']}")
+        assert rebuilt.value("key") == "first"
+        assert unstarted.ctl(f"--user=root:{facts['password']}", "user", "list") == "root"
 
 
 @opens("backups")

@@ -83,6 +83,8 @@ def _details(path: pathlib.Path) -> Iterator[str]:
         yield from (f"JSON member {name}" for name in re.findall(r'"(\w+)":', path.read_text()))
     elif path.suffix == ".synced":
         yield f"0.synced of {path.stat().st_size} bytes"
+    elif path.parent.name == "credentials" and path.suffix != ".pem":
+        yield from (f"{path.name} has {label}" for label in re.findall(r"(?m)^(\w+): (?!https)", path.read_text()))
     elif path.suffix not in (".snap", ".zst", ".age", ".pem", ".deleted", ".break") and path.stat().st_size < 512:
         lines = _general(re.sub(r'"unix:[^\]]*', "URLS", path.read_text("latin-1"))).splitlines()
         # An empty file has a meaning only here.

@@ -9,11 +9,13 @@ import json
 import pathlib
 import re
 import shutil
+import signal
 import subprocess
 import tempfile
 from collections.abc import Callable, Iterator
 
 from .cluster import patiently
+from .machines import Machines
 from .metrics import scrape, values
 from .pair import http
 from .sites import SHUT_OUT
@@ -268,6 +270,24 @@ def machines(folder: StoredFolder) -> States:
     yield "restored-machine", facts
 
 
+def credentials(folder: StoredFolder) -> States:
+    """A machine that `init` has set up is rebuilt from its own data, and is in the middle of a CA rotation. Another one has never started."""
+    with Machines(folder.path, folder.programs) as site:
+        [machine] = site.found(1)
+        facts = {"network": site.network, "cluster": machine.cluster()}
+        machine.admin("restore", "/members/m1")
+        machine.ctl("put", "key", "rebuilt")
+        machine.admin("rotate-ca", "start")
+        machine.stop(signal.SIGTERM)
+        unstarted = site.machine(2)
+        (folder.path / "root.password").unlink()
+        unstarted.admin("init", unstarted.name, unstarted.address)
+        facts["password"] = (folder.path / "root.password").read_text().strip()
+        for handed in [path for path in folder.path.iterdir() if path.is_file()]:
+            handed.unlink()
+    yield "credentials", facts
+
+
 def backups(folder: StoredFolder) -> States:
     """Continuous backups in each packing, and then a backup of a cluster that has lost its data."""
     member = fill(Member(folder, "m1").start())
@@ -335,7 +355,7 @@ def certificates(member: Process) -> dict[str, str]:
 
 SCENARIOS: dict[str, Callable[[StoredFolder], States]] = {
     scenario.__name__: scenario
-    for scenario in (checkpoints, damage, wipe, readdition, images, histories, sites, restores, machines, backups, services)}
+    for scenario in (checkpoints, damage, wipe, readdition, images, histories, sites, restores, machines, credentials, backups, services)}
 
 
 def store(name: str, programs: pathlib.Path, output: pathlib.Path) -> None:

@@ -1,15 +1,12 @@
-# One member of an etcd cluster that has one member on each machine. Copy this file to compose.yaml on every machine, and write the file .env
-# next to it. Only the first two lines differ between the machines:
+# One member of an etcd cluster that has one member on each machine. Copy this file to compose.yaml on every machine, and run:
 #
-#   ETCD_NAME=m1
-#   MACHINE_IP=10.0.0.1
-#   ETCD_INITIAL_CLUSTER=m1=http://10.0.0.1:2380,m2=http://10.0.0.2:2380,m3=http://10.0.0.3:2380
-#   ETCD_AUTO_COMPACTION_RETENTION=1h
+#   on m1:  docker compose run --rm etcd-admin init m1 10.0.0.1
+#           docker compose up --detach --wait
+#           docker compose run --rm etcd-admin invite m2 10.0.0.2 > m2.invitation
+#   on m2:  docker compose run --rm etcd-admin join m2.invitation
+#           docker compose up --detach --wait
 #
-# Then run `docker compose up --detach --wait` on each machine. A member that is not in ETCD_INITIAL_CLUSTER waits until it is added.
-#
-# Without TLS, everybody who reaches the ports 2379 and 2380 can change all data. docs/guide/compose-machines.md in etcd-swift covers TLS and the
-# image, and links to the procedures for backups and restores.
+# The cluster has TLS and logins. docs/guide/machines.md in etcd-swift continues from here.
 services:
   etcd: &member
     image: ${ETCD_IMAGE:-etcd-swift:latest}
@@ -17,23 +14,32 @@ services:
     stop_grace_period: 30s
     # The member listens on the machine's own address, so the machine's firewall applies.
     network_mode: host
-    # `etcd-admin --data-dirs /members` looks for the data under the member's name.
-    volumes: ["etcd:/etcd-data", "etcd:/members/${ETCD_NAME}"]
-    # .env can have any other setting of a member, such as ETCD_ROOT_PASSWORD. Without a retention there, old revisions fill the quota.
-    env_file: .env
+    volumes: ["etcd:/etcd-data"]
+    # .env can have any other setting of a member, such as ETCD_QUOTA_BACKEND_BYTES.
+    env_file: [{path: .env, required: false}]
     environment:
-      ETCD_NAME: ${ETCD_NAME:?put this member's name into .env}
-      ETCD_INITIAL_CLUSTER: ${ETCD_INITIAL_CLUSTER:?put the list of the initial members into .env}
-      ETCD_JOIN_WHEN_ADDED: "true"
-      ETCD_DATA_DIR: /etcd-data
-      ETCD_LISTEN_CLIENT_URLS: ${URL_SCHEME:-http}://${MACHINE_IP:?put this machine's IP address into .env}:2379,${URL_SCHEME:-http}://127.0.0.1:2379
-      ETCD_ADVERTISE_CLIENT_URLS: ${URL_SCHEME:-http}://${MACHINE_IP}:2379
-      ETCD_LISTEN_PEER_URLS: ${URL_SCHEME:-http}://${MACHINE_IP}:2380
-      ETCD_INITIAL_ADVERTISE_PEER_URLS: ${URL_SCHEME:-http}://${MACHINE_IP}:2380
-      # The members connect directly, even if Docker's settings have a web proxy.
-      NO_PROXY: "*"
-      # `etcdctl doctor` prints this at the start of the commands that it suggests.
-      ETCDCOMPOSE_COMMAND: docker compose
+      <<: &settings
+        ETCD_DATA_DIR: /etcd-data
+        ETCD_JOIN_WHEN_ADDED: "true"
+        # These stay empty, unless you manage the settings yourself instead of running init and join (docs/reference/machines-details.md).
+        ETCD_NAME: ${ETCD_NAME:-}
+        ETCD_INITIAL_CLUSTER: ${ETCD_INITIAL_CLUSTER:-}
+        ETCD_LISTEN_CLIENT_URLS: ${MACHINE_IP:+${URL_SCHEME:-http}://${MACHINE_IP:-}:2379,${URL_SCHEME:-http}://127.0.0.1:2379}
+        ETCD_ADVERTISE_CLIENT_URLS: ${MACHINE_IP:+${URL_SCHEME:-http}://${MACHINE_IP:-}:2379}
+        ETCD_LISTEN_PEER_URLS: ${MACHINE_IP:+${URL_SCHEME:-http}://${MACHINE_IP:-}:2380}
+        ETCD_INITIAL_ADVERTISE_PEER_URLS: ${MACHINE_IP:+${URL_SCHEME:-http}://${MACHINE_IP:-}:2380}
+        # The members connect directly, even if Docker's settings have a web proxy.
+        NO_PROXY: "*"
+        # The programs print this at the start of the commands that they suggest.
+        ETCDCOMPOSE_COMMAND: docker compose
+      # The member does not get the backup service's secrets from .env.
+      AWS_ACCESS_KEY_ID: ""
+      AWS_SECRET_ACCESS_KEY: ""
+      AWS_SESSION_TOKEN: ""
+      AWS_SECURITY_TOKEN: ""
+      AWS_CONTAINER_AUTHORIZATION_TOKEN: ""
+      ETCD_BACKUP_USER: ""
+      ETCD_BACKUP_PASSWORD: ""
     cap_drop: [ALL]
     security_opt: ["no-new-privileges:true"]
     logging: {driver: json-file, options: {max-size: 10m, max-file: "5"}}
@@ -51,7 +57,10 @@ services:
     cap_add: [CHOWN, DAC_OVERRIDE, FOWNER]
     security_opt: ["no-new-privileges:true", "label:disable"]
     working_dir: /snapshots
-    volumes: ["${PWD:-.}:/snapshots", "etcd:/etcd-data", "etcd:/members/${ETCD_NAME}", "./certificates:/etc/etcd:ro"]
+    volumes: ["${PWD:-.}:/snapshots", "etcd:/etcd-data", "./certificates:/etc/etcd:ro"]
+    environment:
+      <<: *settings
+      ETCD_BACKUP_TO: ${ETCD_BACKUP_TO:-backups}
 
   # With COMPOSE_PROFILES=backup in .env, saves a verified snapshot every hour in the folder backups, which user 65532 must own.
   # To let Prometheus scrape it from another machine, add ETCD_BACKUP_LISTEN_URLS=http://0.0.0.0:8089 to .env.
@@ -59,10 +68,11 @@ services:
     <<: *member
     profiles: [backup]
     command: etcd-backup
-    volumes: ["./backups:/etcd-data", "./certificates:/etc/etcd:ro"]
+    volumes: ["./backups:/etcd-data", "etcd:/member:ro", "./certificates:/etc/etcd:ro"]
     environment:
       ETCD_BACKUP_TO: ${ETCD_BACKUP_TO:-/etcd-data}
-      ETCD_BACKUP_ENDPOINTS: ${ETCD_BACKUP_ENDPOINTS:-127.0.0.1:2379}
+      # It logs in with the credentials in the member's volume.
+      ETCD_DATA_DIR: /member
       NO_PROXY: "*"
       ETCDCOMPOSE_COMMAND: docker compose
     healthcheck: {test: [CMD, etcd, healthcheck, "--endpoint=http://127.0.0.1:8089", --path=/faults]}

@@ -7,6 +7,7 @@ import shutil
 
 import pytest
 
+import manual
 from etcdtest import paths, releases
 from etcdtest.waiting import until
 from test_compose_page import BACKUPS, RECOVERY, RESTORE, Reader
@@ -41,14 +42,15 @@ def copy(name, checkout):
 @pytest.mark.parametrize("name", ["single.yml", "cluster.yml", "machine.yml"])
 def test_a_file_is_self_contained_and_takes_only_names_that_begin_with_etcd(checkout, name):
     text = copy(name, checkout).read_text()
-    assert not re.search(r"(?m)^ *(extends|include):|:\+", text)
+    assert not re.search(r"(?m)^ *(extends|include):|(?<!MACHINE_IP):\+", text)
     (checkout.folder / ".env").write_text("ETCD_NAME=m1\nMACHINE_IP=10.0.0.1\nETCD_INITIAL_CLUSTER=m1=http://10.0.0.1:2380\n")
     project = json.loads(checkout.do("docker compose --profile '*' config --format json"))
     assert all(name.startswith("etcd") for name in [*project["services"], *project["volumes"]])
     assert all(service["logging"]["options"]["max-size"] for name, service in project["services"].items() if name != "etcd-admin")
     member = "etcd0" if name == "cluster.yml" else "etcd"
     assert not project["services"][member]["environment"].get("ETCD_AUTO_COMPACTION_RETENTION")
-    setting = re.search(r"ETCD_AUTO_COMPACTION_RETENTION=\w+", text)[0]
+    advice = manual.PAGES["machines-details.md"].read_text().partition("### ")[2] if name == "machine.yml" else text
+    setting = re.search(r"ETCD_AUTO_COMPACTION_RETENTION=\w+", advice)[0]
     project = json.loads(checkout.do(f"echo {setting} >> .env && docker compose config --format json"))
     assert project["services"][member]["environment"]["ETCD_AUTO_COMPACTION_RETENTION"] == "1h"
 

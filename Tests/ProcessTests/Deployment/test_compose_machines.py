@@ -10,6 +10,7 @@ import subprocess
 import pytest
 
 import dockerengine
+import machines_guide
 import manual
 from etcdtest import paths, releases
 from etcdtest.waiting import until
@@ -20,17 +21,17 @@ from user_checkout import Checkout
 NAMES = ["m1", "m2", "m3"]
 # The sections whose commands the tests below run.
 SECTIONS = {
-    "name-the-members": "compose-machines.md#name-the-members",
-    "start-the-members": "compose-machines.md#start-the-members",
-    "move-a-cluster-from-one-machine": "compose-machines.md#move-a-cluster-from-one-machine",
-    "replace-or-add-a-machine": "compose-machines.md#replace-or-add-a-machine",
-    "add-tls": "compose-machines.md#add-tls",
-    "renew-certificates": "compose-machines.md#renew-certificates",
-    "schedule-backups": "backups.md#schedule-backups-with-compose-on-several-machines",
-    "restore-a-snapshot": "restore.md#restore-with-compose-on-several-machines",
-    "undo-a-restore": "restore.md#undo-a-restore-on-several-machines",
-    "restore-one-member": "recovery.md#replace-a-member-with-compose-on-several-machines",
-    "a-majority-is-lost": "recovery.md#rebuild-with-compose-on-several-machines",
+    "name-the-members": "machines-details.md#name-the-members",
+    "start-the-members": "machines-details.md#start-the-members",
+    "move-a-cluster-from-one-machine": "machines-details.md#move-a-cluster-from-one-machine",
+    "replace-or-add-a-machine": "machines-details.md#replace-or-add-a-machine",
+    "add-tls": "machines-details.md#add-tls",
+    "renew-certificates": "machines-details.md#renew-certificates",
+    "schedule-backups": "backups.md#schedule-backups-on-several-machines",
+    "restore-a-snapshot": machines_guide.RESTORE,
+    "undo-a-restore": machines_guide.UNDO,
+    "restore-one-member": "recovery.md#replace-a-member-on-several-machines",
+    "a-majority-is-lost": machines_guide.REBUILD,
 }
 
 
@@ -85,7 +86,7 @@ def follow(machines, *sections, edit=str):
 
     for section in sections:
         for written in manual.procedures()[SECTIONS[section]]:
-            command = dataclasses.replace(written, text=edit(written.text), shown=edit(written.shown))
+            command = dataclasses.replace(written, text=edit(machines_guide.with_compose(written.text)), shown=edit(written.shown))
             # The third engine also plays the machine that replaces m3.
             for machine in [machines["m3" if name == "m4" else name] for name in command.machines]:
                 if manual.REPEATABLE.search(command.text):
@@ -120,6 +121,34 @@ def save_as_on_windows(file, added_line):
 
 def read(machine, key):
     return until(lambda: machine.do(f"docker compose exec etcd etcdctl get {key} --print-value-only 2>/dev/null"), machine.logs, pause=1).strip()
+
+
+@dataclasses.dataclass
+class Terminal:
+    """Compose reports its own steps on standard error, which is therefore shown only after a failure."""
+
+    name: str
+    machine: Checkout
+
+    def run(self, command):
+        done = self.machine.run(f"set -o pipefail; {{ {machines_guide.with_compose(command)}\n}} 2> ../errors.txt || {{ cat ../errors.txt; false; }}")
+        return done.returncode, done.stdout
+
+    def journal(self):
+        return self.machine.logs()
+
+
+@pytest.mark.bounded(1200)
+def test_a_cluster_that_init_founds_lives_through_the_guide(machines):
+    first, third = machines["m1"], machines["m3"]
+    (first.folder / ".env").write_text("AWS_SECRET_ACCESS_KEY=of-the-bucket\n")
+    terminals = {name: Terminal(name, machine) for name, machine in (machines | {"m4": third}).items()}
+    machines_guide.live_through(terminals, lambda: third.do("docker compose down --volumes && ip address replace 10.0.0.4/24 dev lan"))
+    variables = first.do("docker inspect --format '{{.Config.Env}}' $(docker compose ps --quiet etcd)")
+    assert "ETCD_DATA_DIR" in variables and "of-the-bucket" not in variables and "ROOT_PASSWORD" not in variables
+    first.do("rm backup.db")
+    follow(machines, "schedule-backups")
+    assert "Plan:" in first.do("docker compose run --rm etcd-admin restore --at now --dry-run")
 
 
 @pytest.mark.bounded(1200)
@@ -159,10 +188,11 @@ def test_a_new_cluster_starts_with_tls_and_a_password(machines, tmp_path):
 
 @only_long
 @pytest.mark.bounded(1200)
-def test_a_cluster_keeps_its_data_when_the_first_release_of_the_file_is_replaced(machines):
+@pytest.mark.parametrize("release", ["compose-examples", "last"])
+def test_a_cluster_keeps_its_data_when_an_earlier_release_of_the_file_is_replaced(machines, release):
     follow(machines, "name-the-members")
     for machine in machines.values():
-        machine.do(f"git -C {paths.ROOT} show {releases.COMMITS['compose-examples']}:compose/examples/machine.yml > compose.yaml")
+        machine.do(f"git -C {paths.ROOT} show {releases.COMMITS[release]}:compose/examples/machine.yml > compose.yaml")
         # That file does not bypass the web proxy.
         machine.do("echo 'NO_PROXY=*' >> .env")
     follow(machines, "start-the-members")

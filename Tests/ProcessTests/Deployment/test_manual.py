@@ -5,6 +5,7 @@ import signal
 
 import pytest
 
+import machines_guide
 import manual
 import test_compose_machines
 from etcdtest import paths, planted
@@ -12,6 +13,7 @@ from etcdtest import paths, planted
 SETTINGS = "cluster.md#settings-of-a-member"
 CLUSTER = [SETTINGS, "cluster.md#bootstrap-with-a-static-list"]
 ALL_HAVE_THE_KEY = "m1,m2,m3$ ETCDCTL_ENDPOINTS=127.0.0.1:2379 etcdctl get hello\nhello\nworld"
+WITH_ETCDUTL = "backups-details.md#restoring-with-etcdutl"
 CHANGE = "ops$ etcdctl put hello later"
 # Disks are compared by their last syncs. In an idle cluster, one slow sync would keep the preferred member from leading.
 KEEP_WRITING = "ops$ while true; do etcdctl put tick now; sleep 1; done >/dev/null 2>&1 &"
@@ -37,14 +39,14 @@ SCENARIOS = {
     ],
     "backups": [
         *CLUSTER, "backups.md#save-a-snapshot", "ops$ mv backup.db first.db", "backups.md#scheduled-backups", CHANGE,
-        "restore.md#restore-with-systemd", ALL_HAVE_THE_KEY,
+        WITH_ETCDUTL, ALL_HAVE_THE_KEY,
         # One member gets another snapshot than the others.
         CHANGE, "ops$ ETCDCTL_ENDPOINTS=10.0.0.1:2379 etcdctl snapshot save other.db", crash("m1,m2,m3"),
         "m1,m2$ SNAPSHOT=first.db\nm3$ SNAPSHOT=other.db",
         "m1,m2,m3$ rm -r /var/lib/etcd/* && etcdutl snapshot restore $SNAPSHOT --data-dir $ETCD_DATA_DIR --name $ETCD_NAME "
         "--initial-cluster $ETCD_INITIAL_CLUSTER --initial-advertise-peer-urls $ETCD_INITIAL_ADVERTISE_PEER_URLS && chown -R etcd: /var/lib/etcd",
         "m1,m2,m3$ systemctl start --no-block etcd", "recovery-details.md#members-were-restored-differently",
-        "ops$ mv first.db backup.db", "restore.md#restore-with-systemd", ALL_HAVE_THE_KEY,
+        "ops$ mv first.db backup.db", WITH_ETCDUTL, ALL_HAVE_THE_KEY,
     ],
     "continuous backups": [*CLUSTER, "backups.md#record-every-change"],
     "one member fails": [
@@ -55,7 +57,7 @@ SCENARIOS = {
         crash("m2"), "diagnosis.md#find-problems-with-doctor", "diagnosis.md#collect-a-bundle-for-a-bug-report",
         "recovery.md#a-member-is-down", "diagnosis.md#see-what-has-happened",
         crash("m2"), "m2$ truncate --size 10000 /var/lib/etcd/m2/member/snap/lmdb", "recovery.md#the-database-file-is-damaged", ALL_HAVE_THE_KEY,
-        crash("m2"), "m2$ rm -r /var/lib/etcd/m2/member/wal", "recovery.md#replace-a-member-with-systemd", voters(3), ALL_HAVE_THE_KEY,
+        crash("m2"), "m2$ rm -r /var/lib/etcd/m2/member/wal", "recovery-details.md#replace-a-member-with-etcdctl", voters(3), ALL_HAVE_THE_KEY,
     ],
     "two sites": [
         *CLUSTER, "sites.md#name-the-sites", "sites.md#add-the-standby", "sites.md#switchover", crash("m1,m2,m3"), "sites.md#forced-failover",
@@ -100,7 +102,7 @@ SCENARIOS = {
         "ops$ INDEX=$(grep -m1 -o '[0-9]*' reports)", "report-a-bug.md#all-members-crash-on-the-same-entry",
         "ops$ etcdutl log crashed-m1 --from $INDEX --limit 1\n…delete_range key=hello", "ops$ ln -s crashed-m1 backup.db",
         'm1,m2,m3$ etcdutl() { command etcdutl "$@" $([ "$2" = restore ] && echo --with-uncommitted=false); }',
-        "restore.md#restore-with-systemd", ALL_HAVE_THE_KEY,
+        WITH_ETCDUTL, ALL_HAVE_THE_KEY,
     ],
     "quotas": [*CLUSTER, "quotas.md#set-a-quota"],
     "from etcd and back": [
@@ -124,7 +126,7 @@ def test_the_procedures_work(scenario):
 
 
 def test_every_procedure_is_in_a_scenario():
-    with_docker = set(test_compose_machines.SECTIONS.values())
+    with_docker = set(test_compose_machines.SECTIONS.values()) | machines_guide.SECTIONS
     assert set(manual.procedures()) == with_docker | {step for steps in SCENARIOS.values() for step in steps if "$ " not in step}
 
 

@@ -6,6 +6,7 @@ import pytest
 
 import debian
 import installation
+import machines_guide
 from etcdtest import paths
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0 and "PACKAGES" not in os.environ, reason="only root can start containers")
@@ -26,3 +27,10 @@ def test_no_source_makes_the_compiler_store_the_length_of_its_path():
         lines = path.read_text().splitlines()
         for before, line in zip(lines, lines[1:], strict=False):
             assert "withoutActuallyEscaping(" not in line or "#sourceLocation(file:" in before, path
+
+
+@pytest.mark.bounded(1200)
+def test_a_cluster_that_init_founds_lives_through_the_guide(tmp_path):
+    with debian.machines(4, installation.packages(tmp_path / "release", "--only=deb")) as machines:
+        installation.install(machines.values(), "Debian package")
+        machines_guide.live_through({name: installation.Terminal(name, machine) for name, machine in machines.items()})

@@ -38,162 +38,176 @@ func releaseSettings(_ optimization: Optimization) -> [SwiftSetting] {
     return [.unsafeFlags(optimization.flags + withoutVerifiers + diagnostics + withoutExtras)]
 }
 
-// The module table of ARCHITECTURE §3. A module may depend only on modules of lower layers; `ModuleTableTests` checks it.
+/// The tiers of ARCHITECTURE §3, from the lowest. The executables are the fifth.
+enum Tier { case base, core, platform, logic }
+
+// A module may depend only on modules that are listed before it; `ModuleTableTests` checks it.
 // The names of all that a client needs begin with `Etcd`: two modules of one name cannot be in one application.
-let modules: [(layer: Int, optimization: Optimization, name: String, dependencies: [String])] = [
-    (1, .speed, "EtcdBase", ["CEtcdSystem"]),
-    (2, .speed, "EtcdWireCore", ["EtcdBase"]),
-    (2, .speed, "EtcdPlatformCore", ["EtcdBase", "CEtcdOpenSSL", "CEtcdSystem"]),
-    (2, .none, "TOML", ["EtcdBase"]),
-    (2, .size, "GoRegexp", ["EtcdBase", "CRE2"]),
-    (2, .none, "OpenPGP", ["EtcdBase", "CEtcdOpenSSL", "CEtcdSystem"]),
-    (3, .none, "EtcdWireAdmin", ["EtcdBase", "EtcdWireCore"]),
-    (3, .none, "EtcdPlatform", ["EtcdBase", "EtcdPlatformCore", "CEtcdOpenSSL", "CEtcdSystem", "CEtcdCAres"]),
-    (4, .speed, "EtcdWire", ["EtcdBase", "EtcdWireCore", "EtcdWireAdmin"]),
-    (4, .size, "TextIO", ["EtcdBase", "EtcdPlatform", "CYAML", "CEtcdSystem"]),
-    (4, .speed, "EtcdHTTP", ["EtcdBase", "EtcdPlatform", "CEtcdNGHTTP2", "CEtcdSystem"]),
-    (4, .none, "Archives", ["EtcdBase", "EtcdPlatform", "CZstd", "CEtcdOpenSSL", "CEtcdSystem"]),
-    (5, .speed, "Raft", ["EtcdBase", "EtcdWire"]),
-    (5, .speed, "Storage", ["EtcdBase", "EtcdWire", "CLMDB", "CEtcdOpenSSL", "CEtcdSystem"]),
-    (5, .speed, "EtcdCoordination", ["EtcdBase", "EtcdWire"]),
-    (5, .none, "CommandLine", ["EtcdBase", "EtcdPlatform", "TextIO", "CEtcdSystem", "CStacks"]),
-    (5, .speed, "Gateway", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP"]),
-    (6, .speed, "MVCC", ["EtcdBase", "EtcdWire", "Storage", "CEtcdSystem"]),
-    (6, .speed, "Lease", ["EtcdBase", "EtcdWire", "Storage"]),
-    (6, .speed, "Auth", ["EtcdBase", "EtcdWire", "Storage", "CEtcdOpenSSL", "CCrypt"]),
-    (6, .size, "StoreV2", ["EtcdBase", "EtcdWire", "Storage"]),
-    (6, .speed, "Exploration", ["EtcdBase", "Raft"]),
-    (6, .speed, "DataFiles", ["EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "CEtcdSystem"]),
-    (6, .speed, "EtcdClientCore", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdCoordination", "EtcdHTTP"]),
-    (6, .speed, "ClusterCore", ["EtcdBase", "EtcdWire", "Storage", "CEtcdOpenSSL"]),
-    (6, .size, "Kubernetes", ["EtcdBase", "EtcdWire", "CommandLine"]),
-    (6, .size, "Exports", ["EtcdBase", "CommandLine"]),
-    (6, .none, "MemberFlags", ["EtcdBase", "EtcdPlatform", "CommandLine", "CEtcdSystem"]),
-    (6, .speed, "Service", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "CEtcdOpenSSL", "CEtcdSystem", "CStacks"]),
-    (6, .size, "GoTemplate", ["EtcdBase", "CommandLine"]),
-    (7, .none, "Cluster", ["EtcdBase", "EtcdWire", "Storage", "ClusterCore", "CEtcdOpenSSL"]),
-    (7, .speed, "Etcd", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "EtcdClientCore"]),
-    (7, .none, "Doctor", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "EtcdClientCore"]),
-    (7, .size, "ConfdTemplates", ["EtcdBase", "EtcdPlatform", "GoRegexp", "OpenPGP", "CommandLine", "GoTemplate", "CEtcdOpenSSL", "CEtcdSystem"]),
-    (7, .size, "Metad", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Service", "CEtcdSystem", "CYAML"]),
-    (7, .none, "Discovery", ["EtcdBase", "EtcdWire", "EtcdPlatform", "CommandLine", "EtcdClientCore", "MemberFlags", "CEtcdSystem"]),
-    (7, .none, "Pods", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "Archives", "Kubernetes", "Service", "CEtcdSystem"]),
-    (8, .size, "APIV2", ["EtcdBase", "EtcdWire", "EtcdHTTP", "Cluster", "Auth", "StoreV2"]),
-    (8, .speed, "StateMachine", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2"]),
+let modules: [(tier: Tier, optimization: Optimization, name: String, dependencies: [String])] = [
+    (.base, .speed, "EtcdBase", ["CEtcdSystem"]),
+    (.base, .speed, "EtcdWireCore", ["EtcdBase"]),
+    (.base, .none, "EtcdWireAdmin", ["EtcdBase", "EtcdWireCore"]),
+    (.base, .speed, "EtcdWire", ["EtcdBase", "EtcdWireCore", "EtcdWireAdmin"]),
+    (.core, .speed, "Raft", ["EtcdBase", "EtcdWire"]),
+    (.core, .speed, "Storage", ["EtcdBase", "EtcdWire", "CLMDB", "CEtcdOpenSSL", "CEtcdSystem"]),
+    (.core, .speed, "MVCC", ["EtcdBase", "EtcdWire", "Storage", "CEtcdSystem"]),
+    (.core, .speed, "Lease", ["EtcdBase", "EtcdWire"]),
+    (.core, .speed, "Auth", ["EtcdBase", "EtcdWire", "Storage", "CEtcdOpenSSL", "CCrypt"]),
+    (.core, .size, "StoreV2", ["EtcdBase", "EtcdWire", "Storage"]),
+    (.core, .speed, "Membership", ["EtcdBase", "EtcdWire", "Storage", "CEtcdOpenSSL"]),
+    (.core, .none, "Histories", ["EtcdBase", "EtcdWire", "Storage", "Membership"]),
+    (.core, .speed, "StateMachine", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Lease", "Auth", "StoreV2", "Membership", "Histories"]),
+    (.core, .size, "Safeguards", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Auth", "StoreV2", "Membership", "Histories", "StateMachine"]),
     (
-        8, .none, "Console",
+        .core, .speed, "Replica",
+        ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Lease", "Auth", "StoreV2", "Membership", "Histories", "StateMachine", "Safeguards"]
+    ),
+    (.core, .speed, "EtcdCoordination", ["EtcdBase", "EtcdWire"]),
+    (.core, .speed, "Exploration", ["EtcdBase", "Raft"]),
+    (
+        .core, .speed, "Simulation",
         [
-            "EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "Kubernetes", "EtcdClientCore", "Gateway", "Service", "Doctor",
-            "Exports", "CConsoleFiles", "CEtcdOpenSSL", "CEtcdSystem",
-        ]
-    ),
-    (
-        8, .size, "ConfdData",
-        ["EtcdBase", "EtcdWire", "EtcdPlatform", "TOML", "EtcdHTTP", "CommandLine", "EtcdClientCore", "GoTemplate", "ConfdTemplates"]
-    ),
-    (
-        9, .size, "Offline",
-        [
-            "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "CommandLine", "MVCC", "Cluster", "StoreV2", "DataFiles", "StateMachine", "Archives",
-            "CEtcdSystem",
-        ]
-    ),
-    (9, .size, "Safeguards", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Auth", "StoreV2", "StateMachine"]),
-    (
-        9, .none, "ProxySetup",
-        [
-            "EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Gateway", "MemberFlags", "Service", "Console",
-            "CEtcdSystem",
-        ]
-    ),
-    (
-        9, .none, "Confd",
-        [
-            "EtcdBase", "EtcdWire", "EtcdPlatform", "TOML", "OpenPGP", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Service", "ConfdTemplates",
-            "ConfdData", "CEtcdSystem",
-        ]
-    ),
-    (
-        10, .speed, "Proxy",
-        [
-            "EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Gateway", "MemberFlags", "Service", "Console",
-            "ProxySetup", "CEtcdSystem",
-        ]
-    ),
-    (
-        10, .speed, "Replica",
-        ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "StateMachine", "Safeguards"]
-    ),
-    (
-        10, .size, "EtcdctlCore",
-        [
-            "EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "MVCC", "Auth", "EtcdClientCore", "Exports", "Service", "Offline",
-            "CEtcdSystem",
-        ]
-    ),
-    (10, .size, "Inspection", ["EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "CommandLine", "StoreV2", "Kubernetes", "Cluster", "Offline"]),
-    (
-        10, .none, "Restoration",
-        [
-            "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "CommandLine", "MVCC", "StoreV2", "DataFiles", "MemberFlags", "Cluster",
-            "StateMachine", "Offline", "CEtcdSystem",
-        ]
-    ),
-    (
-        11, .speed, "Simulation",
-        [
-            "EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "StateMachine", "Safeguards", "Replica",
+            "EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Auth", "StoreV2", "Membership", "Histories", "StateMachine", "Safeguards", "Replica",
             "Exploration",
         ]
     ),
-    (11, .speed, "Peer", ["EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdHTTP", "Cluster", "DataFiles", "Replica", "CEtcdSystem"]),
+    (.platform, .speed, "EtcdSystem", ["EtcdBase", "CEtcdOpenSSL", "CEtcdSystem"]),
+    (.platform, .none, "EtcdNetwork", ["EtcdBase", "EtcdSystem", "CEtcdOpenSSL", "CEtcdSystem", "CEtcdCAres"]),
+    (.platform, .speed, "EtcdHTTP", ["EtcdBase", "EtcdSystem", "EtcdNetwork", "CEtcdNGHTTP2", "CEtcdSystem"]),
+    (.platform, .size, "TextFormats", ["EtcdBase", "CEtcdSystem", "CYAML"]),
+    (.platform, .none, "CommandLine", ["EtcdBase", "EtcdSystem", "TextFormats", "CEtcdSystem", "CStacks"]),
+    (.platform, .speed, "Gateway", ["EtcdBase", "EtcdWire", "EtcdSystem", "EtcdHTTP"]),
     (
-        11, .speed, "MemberPages",
-        ["EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "EtcdHTTP", "CommandLine", "Cluster", "StoreV2", "Service", "Replica", "APIV2"]
+        .platform, .speed, "Service",
+        ["EtcdBase", "EtcdWire", "EtcdSystem", "EtcdNetwork", "EtcdHTTP", "TextFormats", "CommandLine", "CEtcdOpenSSL", "CEtcdSystem", "CStacks"]
     ),
+    (.platform, .speed, "EtcdClientCore", ["EtcdBase", "EtcdWire", "EtcdCoordination", "EtcdSystem", "EtcdNetwork", "EtcdHTTP"]),
+    (.platform, .speed, "Etcd", ["EtcdBase", "EtcdWire", "EtcdSystem", "EtcdNetwork", "EtcdHTTP", "EtcdClientCore"]),
+    (.platform, .size, "TOML", ["EtcdBase"]),
+    (.platform, .size, "GoRegexp", ["EtcdBase", "CRE2"]),
+    (.platform, .size, "GoTemplate", ["EtcdBase", "TextFormats"]),
+    (.platform, .none, "OpenPGP", ["EtcdBase", "CEtcdOpenSSL", "CEtcdSystem"]),
+    (.platform, .none, "Archives", ["EtcdBase", "EtcdSystem", "CEtcdOpenSSL", "CEtcdSystem", "CZstd"]),
+    (.platform, .size, "Kubernetes", ["EtcdBase", "EtcdWire", "TextFormats"]),
+    (.platform, .size, "Exports", ["EtcdBase", "TextFormats", "CommandLine"]),
+    (.logic, .none, "MemberFlags", ["EtcdBase", "EtcdSystem", "EtcdNetwork", "TextFormats", "CommandLine"]),
+    (.logic, .speed, "DataFiles", ["EtcdBase", "EtcdWire", "Storage", "EtcdSystem", "CEtcdSystem"]),
+    (.logic, .size, "APIV2", ["EtcdBase", "EtcdWire", "Auth", "StoreV2", "Membership", "EtcdHTTP"]),
+    (.logic, .none, "Doctor", ["EtcdBase", "EtcdWire", "EtcdSystem", "EtcdNetwork", "EtcdHTTP", "TextFormats", "CommandLine", "EtcdClientCore"]),
     (
-        11, .size, "BackupService",
+        .logic, .none, "Console",
         [
-            "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Service", "Offline", "Archives",
-            "MemberFlags", "Restoration", "CEtcdOpenSSL", "CEtcdSystem",
+            "EtcdBase", "EtcdWire", "EtcdSystem", "EtcdNetwork", "EtcdHTTP", "TextFormats", "CommandLine", "Gateway", "Service", "EtcdClientCore",
+            "Kubernetes", "Exports", "Doctor", "CEtcdOpenSSL", "CEtcdSystem", "CConsoleFiles",
         ]
     ),
     (
-        11, .none, "EtcdutlCommands",
+        .logic, .none, "Pods",
+        ["EtcdBase", "EtcdWire", "EtcdSystem", "EtcdNetwork", "EtcdHTTP", "CommandLine", "Service", "Archives", "Kubernetes", "CEtcdSystem"]
+    ),
+    (
+        .logic, .speed, "Peer",
+        ["EtcdBase", "EtcdWire", "Raft", "Storage", "Membership", "Histories", "Replica", "EtcdSystem", "EtcdNetwork", "EtcdHTTP", "DataFiles"]
+    ),
+    (
+        .logic, .speed, "MemberPages",
+        ["EtcdBase", "EtcdWire", "Raft", "StoreV2", "Membership", "Replica", "EtcdSystem", "EtcdHTTP", "CommandLine", "Service", "APIV2"]
+    ),
+    (
+        .logic, .none, "Joining",
         [
-            "EtcdBase", "EtcdPlatform", "Storage", "CommandLine", "Cluster", "StoreV2", "DataFiles", "MemberFlags", "StateMachine", "Offline",
-            "EtcdWire", "Inspection", "Restoration", "CEtcdSystem",
+            "EtcdBase", "EtcdWire", "Raft", "Storage", "Membership", "Histories", "StateMachine", "Replica", "EtcdSystem", "EtcdNetwork", "EtcdHTTP",
+            "CommandLine", "Service", "EtcdClientCore", "MemberFlags", "DataFiles", "Pods", "Peer", "MemberPages", "CEtcdSystem",
         ]
     ),
     (
-        12, .none, "MemberStart",
+        .logic, .none, "MemberData",
         [
-            "EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdHTTP", "CommandLine", "MVCC", "Cluster", "Auth", "StoreV2",
-            "DataFiles", "MemberFlags", "Service", "StateMachine", "Safeguards", "Replica", "Discovery", "Peer", "MemberPages", "Pods",
-            "EtcdClientCore", "CEtcdSystem",
+            "EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "StoreV2", "Membership", "Histories", "StateMachine", "Safeguards", "Replica",
+            "EtcdSystem", "EtcdHTTP", "TextFormats", "CommandLine", "Service", "MemberFlags", "DataFiles", "Peer", "Joining", "CEtcdSystem",
         ]
     ),
     (
-        12, .none, "EtcdctlCommands",
+        .logic, .speed, "Member",
         [
-            "EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "EtcdCoordination", "EtcdHTTP", "CommandLine", "Kubernetes", "EtcdClientCore",
-            "MemberFlags", "MVCC", "DataFiles", "Archives", "Offline", "EtcdutlCommands", "StoreV2", "Gateway", "Service", "APIV2", "Doctor",
-            "Console", "Exports", "EtcdctlCore", "Restoration", "BackupService", "CEtcdSystem",
+            "EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Auth", "StoreV2", "Membership", "Histories", "StateMachine", "Safeguards", "Replica",
+            "EtcdCoordination", "EtcdSystem", "EtcdNetwork", "EtcdHTTP", "TextFormats", "CommandLine", "Gateway", "Service", "EtcdClientCore",
+            "MemberFlags", "DataFiles", "APIV2", "Console", "Pods", "Peer", "MemberPages", "Joining", "MemberData", "CEtcdSystem", "CStacks",
         ]
     ),
     (
-        13, .speed, "Member",
+        .logic, .none, "DiscoveryService",
         [
-            "EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdCoordination", "EtcdHTTP", "CommandLine", "MVCC", "Cluster", "Auth",
-            "StoreV2", "DataFiles", "Gateway", "MemberFlags", "Service", "StateMachine", "Safeguards", "Replica", "APIV2", "Discovery", "Peer",
-            "MemberPages", "Console", "Pods", "MemberStart", "CEtcdSystem", "CStacks",
+            "EtcdBase", "EtcdWire", "StoreV2", "EtcdSystem", "EtcdNetwork", "EtcdHTTP", "CommandLine", "Service", "EtcdClientCore", "MemberFlags",
+            "APIV2", "Member", "CEtcdSystem",
         ]
     ),
     (
-        14, .none, "DiscoveryService",
+        .logic, .speed, "Proxy",
         [
-            "EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "StoreV2", "EtcdClientCore", "MemberFlags", "Service", "APIV2",
-            "Member", "CEtcdSystem",
+            "EtcdBase", "EtcdWire", "EtcdSystem", "EtcdNetwork", "EtcdHTTP", "CommandLine", "Gateway", "Service", "EtcdClientCore", "MemberFlags",
+            "Console", "CEtcdSystem",
+        ]
+    ),
+    (
+        .logic, .size, "ConfdTemplates",
+        [
+            "EtcdBase", "EtcdWire", "EtcdSystem", "EtcdNetwork", "EtcdHTTP", "TextFormats", "CommandLine", "EtcdClientCore", "TOML", "GoRegexp",
+            "GoTemplate", "OpenPGP", "CEtcdOpenSSL", "CEtcdSystem",
+        ]
+    ),
+    (
+        .logic, .none, "Confd",
+        [
+            "EtcdBase", "EtcdWire", "EtcdSystem", "EtcdNetwork", "EtcdHTTP", "TextFormats", "CommandLine", "Service", "EtcdClientCore", "TOML",
+            "OpenPGP", "ConfdTemplates", "CEtcdSystem",
+        ]
+    ),
+    (
+        .logic, .size, "Metad",
+        ["EtcdBase", "EtcdWire", "EtcdSystem", "EtcdHTTP", "TextFormats", "CommandLine", "Service", "EtcdClientCore", "CEtcdSystem", "CYAML"]
+    ),
+    (
+        .logic, .size, "Offline",
+        [
+            "EtcdBase", "EtcdWire", "Storage", "MVCC", "StoreV2", "Membership", "Histories", "StateMachine", "EtcdSystem", "TextFormats",
+            "CommandLine", "Archives", "DataFiles", "CEtcdSystem",
+        ]
+    ),
+    (
+        .logic, .none, "Restoration",
+        [
+            "EtcdBase", "EtcdWire", "Storage", "MVCC", "StoreV2", "Membership", "Histories", "StateMachine", "EtcdSystem", "TextFormats",
+            "CommandLine", "MemberFlags", "DataFiles", "Offline", "CEtcdSystem",
+        ]
+    ),
+    (
+        .logic, .size, "BackupService",
+        [
+            "EtcdBase", "EtcdWire", "Storage", "EtcdSystem", "EtcdNetwork", "EtcdHTTP", "TextFormats", "CommandLine", "Service", "EtcdClientCore",
+            "Archives", "MemberFlags", "Offline", "Restoration", "CEtcdOpenSSL", "CEtcdSystem",
+        ]
+    ),
+    (
+        .logic, .size, "KeyTools",
+        [
+            "EtcdBase", "EtcdWire", "MVCC", "Auth", "EtcdSystem", "EtcdHTTP", "TextFormats", "CommandLine", "Service", "EtcdClientCore", "Exports",
+            "Offline", "CEtcdSystem",
+        ]
+    ),
+    (
+        .logic, .size, "EtcdutlCommands",
+        [
+            "EtcdBase", "EtcdWire", "Storage", "StoreV2", "Membership", "StateMachine", "EtcdSystem", "EtcdNetwork", "TextFormats", "CommandLine",
+            "Kubernetes", "MemberFlags", "DataFiles", "Offline", "Restoration", "CEtcdSystem",
+        ]
+    ),
+    (
+        .logic, .none, "EtcdctlCommands",
+        [
+            "EtcdBase", "EtcdWire", "Storage", "MVCC", "StoreV2", "EtcdCoordination", "EtcdSystem", "EtcdNetwork", "EtcdHTTP", "TextFormats",
+            "CommandLine", "Gateway", "Service", "EtcdClientCore", "Archives", "Kubernetes", "Exports", "MemberFlags", "DataFiles", "APIV2", "Doctor",
+            "Console", "Offline", "Restoration", "BackupService", "KeyTools", "EtcdutlCommands", "CEtcdSystem",
         ]
     ),
 ]
@@ -201,113 +215,113 @@ let modules: [(layer: Int, optimization: Optimization, name: String, dependencie
 // The folders of `Sources`, and the modules in each. Beside them are `CLibraries`, `Executables` and `Scripts`.
 let sourceFolders: [String: [String]] = [
     "Core": [
-        "EtcdBase", "EtcdWireCore", "EtcdWireAdmin", "EtcdWire", "Raft", "Storage", "MVCC", "ClusterCore", "Cluster", "Lease", "Auth", "StoreV2",
+        "EtcdBase", "EtcdWireCore", "EtcdWireAdmin", "EtcdWire", "Raft", "Storage", "MVCC", "Membership", "Histories", "Lease", "Auth", "StoreV2",
         "StateMachine", "Safeguards", "Replica", "Simulation", "Exploration",
     ],
-    "Platform": ["EtcdPlatformCore", "EtcdPlatform", "EtcdHTTP", "TextIO", "CommandLine", "Service", "Gateway"],
+    "Platform": ["EtcdSystem", "EtcdNetwork", "EtcdHTTP", "TextFormats", "CommandLine", "Service", "Gateway"],
     "Client": ["EtcdCoordination", "EtcdClientCore", "Etcd"],
-    "Member": ["MemberFlags", "DataFiles", "APIV2", "Discovery", "Pods", "Peer", "MemberPages", "MemberStart", "Member"],
-    "Services": ["ProxySetup", "Proxy", "BackupService", "DiscoveryService", "Console", "ConfdTemplates", "ConfdData", "Confd", "Metad"],
-    "Tools": ["Doctor", "Restoration", "Offline", "Inspection", "EtcdutlCommands", "EtcdctlCore", "EtcdctlCommands"],
+    "Member": ["MemberFlags", "DataFiles", "APIV2", "Pods", "Peer", "MemberPages", "Joining", "MemberData", "Member"],
+    "Services": ["Proxy", "BackupService", "DiscoveryService", "Console", "ConfdTemplates", "Confd", "Metad"],
+    "Tools": ["Doctor", "Restoration", "Offline", "EtcdutlCommands", "KeyTools", "EtcdctlCommands"],
     "Formats": ["TOML", "GoRegexp", "GoTemplate", "OpenPGP", "Archives", "Kubernetes", "Exports"],
 ]
 
 let executables: [(name: String, dependencies: [String])] = [
-    ("etcd", ["EtcdPlatform", "CommandLine", "Member", "Proxy"]),
+    ("etcd", ["EtcdSystem", "CommandLine", "Member", "Proxy"]),
     ("etcdctl", ["CommandLine", "EtcdctlCommands"]),
     ("etcdutl", ["CommandLine", "EtcdutlCommands"]),
     ("etcd-admin", ["CommandLine", "EtcdctlCommands"]),
-    ("etcd-discovery", ["EtcdPlatform", "CommandLine", "DiscoveryService"]),
-    ("etcd-backup", ["EtcdPlatform", "CommandLine", "BackupService"]),
-    ("etcd-proxy", ["EtcdPlatform", "CommandLine", "Proxy"]),
-    ("etcd-confd", ["EtcdPlatform", "CommandLine", "Confd"]),
-    ("etcd-metad", ["EtcdPlatform", "CommandLine", "Metad"]),
+    ("etcd-discovery", ["EtcdSystem", "CommandLine", "DiscoveryService"]),
+    ("etcd-backup", ["EtcdSystem", "CommandLine", "BackupService"]),
+    ("etcd-proxy", ["EtcdSystem", "CommandLine", "Proxy"]),
+    ("etcd-confd", ["EtcdSystem", "CommandLine", "Confd"]),
+    ("etcd-metad", ["EtcdSystem", "CommandLine", "Metad"]),
     // All of these in one file, for the container image.
     (
         "etcd-suite",
         [
-            "EtcdPlatform", "CommandLine", "Member", "Proxy", "BackupService", "EtcdutlCommands", "EtcdctlCommands", "DiscoveryService",
-            "Confd", "Metad", "CEtcdSystem",
+            "EtcdSystem", "CommandLine", "Member", "DiscoveryService", "Proxy", "Confd", "Metad", "BackupService", "EtcdutlCommands",
+            "EtcdctlCommands", "CEtcdSystem",
         ]
     ),
-    ("etcd-sim", ["EtcdBase", "EtcdPlatform", "Exploration", "Simulation", "CEtcdSystem"]),
+    ("etcd-sim", ["EtcdBase", "Exploration", "Simulation", "EtcdSystem", "CEtcdSystem"]),
     ("wire-generator", []),
 ]
 
 let tests: [(name: String, dependencies: [String])] = [
     ("BaseTests", ["EtcdBase"]),
-    ("WireTests", ["EtcdBase", "EtcdWireCore", "EtcdWireAdmin", "EtcdWire"]),
-    ("FormatTests", ["EtcdBase", "TOML", "GoRegexp", "OpenPGP", "EtcdWire", "EtcdPlatform", "Archives", "Kubernetes"]),
-    ("RaftTests", ["EtcdBase", "EtcdWire", "Raft", "TestSupport"]),
+    ("WireTests", ["EtcdBase", "EtcdWire", "CEtcdSystem"]),
+    ("FormatTests", ["EtcdBase", "EtcdSystem", "TOML", "GoRegexp", "OpenPGP", "Archives", "Kubernetes", "CEtcdSystem"]),
+    ("RaftTests", ["EtcdBase", "Raft", "CEtcdSystem", "TestSupport"]),
     ("ExplorationTests", ["Exploration"]),
-    ("StorageTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "DataFiles", "CLMDB", "CEtcdSystem", "TestSupport"]),
-    ("MVCCTests", ["EtcdBase", "EtcdWire", "Storage", "MVCC", "TestSupport"]),
-    ("LeaseTests", ["EtcdBase", "EtcdWire", "Storage", "Lease"]),
+    ("StorageTests", ["EtcdBase", "EtcdWire", "Storage", "CLMDB", "CEtcdSystem", "TestSupport"]),
+    ("MVCCTests", ["EtcdBase", "EtcdWire", "Storage", "MVCC", "CEtcdSystem", "TestSupport"]),
+    ("LeaseTests", ["EtcdBase", "Lease"]),
     ("AuthTests", ["EtcdBase", "EtcdWire", "Storage", "Auth"]),
-    ("ClusterTests", ["EtcdBase", "EtcdWire", "Storage", "ClusterCore", "Cluster"]),
+    ("ClusterTests", ["EtcdBase", "EtcdWire", "Membership", "Histories", "Safeguards"]),
     ("CoordinationTests", ["EtcdBase", "EtcdWire", "EtcdCoordination"]),
     ("StoreV2Tests", ["EtcdBase", "EtcdWire", "Storage", "StoreV2"]),
     (
         "ReplicaTests",
         [
-            "EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "Lease", "Auth", "StoreV2", "StateMachine", "Safeguards", "Replica",
+            "EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Lease", "StoreV2", "Membership", "Histories", "StateMachine", "Safeguards", "Replica",
             "TestSupport",
         ]
     ),
-    ("SafeguardsTests", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "StateMachine", "Safeguards"]),
-    ("PlatformTests", ["EtcdBase", "EtcdPlatformCore", "EtcdPlatform", "CEtcdSystem", "TestSupport"]),
-    ("DataFilesTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "Storage", "DataFiles", "CEtcdSystem", "TestSupport"]),
-    ("HTTPTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CEtcdNGHTTP2", "CEtcdSystem", "TestSupport"]),
+    ("SafeguardsTests", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Membership", "Histories", "StateMachine", "Safeguards"]),
+    ("PlatformTests", ["EtcdBase", "EtcdSystem", "EtcdNetwork", "CEtcdSystem", "TestSupport"]),
+    ("DataFilesTests", ["EtcdBase", "Storage", "EtcdSystem", "DataFiles", "CEtcdSystem", "TestSupport"]),
+    ("HTTPTests", ["EtcdBase", "EtcdWire", "EtcdSystem", "EtcdNetwork", "EtcdHTTP", "CEtcdNGHTTP2", "CEtcdSystem", "TestSupport"]),
     (
         "PeerTests",
-        ["EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "EtcdHTTP", "Cluster", "DataFiles", "Replica", "Peer", "CEtcdSystem", "TestSupport"]
+        [
+            "EtcdBase", "EtcdWire", "Raft", "Membership", "Histories", "Replica", "EtcdSystem", "EtcdNetwork", "EtcdHTTP", "Peer", "CEtcdSystem",
+            "TestSupport",
+        ]
     ),
-    ("ClientTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "EtcdClientCore", "CEtcdSystem"]),
-    ("EtcdTests", ["EtcdBase", "EtcdWire", "EtcdHTTP", "EtcdClientCore", "Etcd"]),
-    ("GatewayTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "Gateway", "CEtcdSystem", "TestSupport"]),
-    ("APIV2Tests", ["EtcdBase", "EtcdWire", "EtcdHTTP", "Cluster", "Auth", "StoreV2", "APIV2"]),
-    ("CommandLineTests", ["EtcdBase", "EtcdPlatform", "TextIO", "CommandLine", "MemberFlags"]),
-    ("ServiceTests", ["EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "Service", "CEtcdSystem", "TestSupport"]),
-    ("DiscoveryTests", ["EtcdBase", "EtcdPlatform", "CommandLine", "MemberFlags", "Discovery", "TestSupport"]),
+    ("ClientTests", ["EtcdBase", "EtcdWire", "EtcdSystem", "EtcdNetwork", "EtcdHTTP", "EtcdClientCore", "CEtcdSystem"]),
+    ("EtcdTests", ["EtcdWire", "EtcdHTTP", "EtcdClientCore", "Etcd"]),
+    ("GatewayTests", ["EtcdBase", "EtcdWire", "EtcdSystem", "EtcdHTTP", "Gateway", "CEtcdSystem", "TestSupport"]),
+    ("APIV2Tests", ["EtcdBase", "EtcdWire", "Auth", "StoreV2", "Membership", "EtcdHTTP", "APIV2"]),
+    ("CommandLineTests", ["EtcdBase", "EtcdSystem", "TextFormats", "CommandLine", "MemberFlags", "CEtcdSystem"]),
+    ("ServiceTests", ["EtcdBase", "EtcdSystem", "EtcdNetwork", "CommandLine", "Service", "CEtcdSystem", "TestSupport"]),
+    ("DiscoveryTests", ["EtcdBase", "EtcdSystem", "MemberFlags", "Joining", "TestSupport"]),
     ("PodsTests", ["EtcdBase", "Pods", "TestSupport"]),
-    ("BackupServiceTests", ["EtcdBase", "EtcdPlatform", "CommandLine", "Offline", "BackupService", "TestSupport"]),
-    (
-        "EtcdctlTests",
-        ["EtcdBase", "EtcdWire", "EtcdPlatform", "CommandLine", "EtcdClientCore", "Doctor", "Exports", "EtcdctlCore", "EtcdctlCommands"]
-    ),
+    ("BackupServiceTests", ["EtcdBase", "EtcdSystem", "Offline", "BackupService", "CEtcdSystem", "TestSupport"]),
+    ("EtcdctlTests", ["EtcdBase", "EtcdWire", "EtcdSystem", "CommandLine", "EtcdClientCore", "Exports", "Doctor", "KeyTools", "EtcdctlCommands"]),
     (
         "MemberTests",
         [
-            "EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdHTTP", "CommandLine", "MVCC", "Cluster", "DataFiles", "MemberFlags",
-            "Service", "StateMachine", "Replica", "Discovery", "Peer", "MemberPages", "MemberStart", "Member", "CEtcdSystem", "TestSupport",
+            "EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Membership", "StateMachine", "Replica", "EtcdSystem", "EtcdNetwork", "EtcdHTTP",
+            "CommandLine", "Service", "MemberFlags", "DataFiles", "Peer", "MemberPages", "Joining", "MemberData", "Member", "CEtcdSystem",
+            "TestSupport",
         ]
     ),
     (
         "ProxyTests",
         [
-            "EtcdBase", "EtcdWire", "EtcdPlatform", "EtcdHTTP", "CommandLine", "EtcdClientCore", "Gateway", "MemberFlags", "Service", "ProxySetup",
-            "Proxy", "CEtcdSystem", "TestSupport",
+            "EtcdBase", "EtcdWire", "EtcdSystem", "EtcdNetwork", "EtcdHTTP", "CommandLine", "Gateway", "EtcdClientCore", "Proxy", "CEtcdSystem",
+            "TestSupport",
         ]
     ),
     (
         "SimulationTests",
-        ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Cluster", "StoreV2", "Replica", "Simulation", "Exploration", "TestSupport"]
+        ["EtcdBase", "EtcdWire", "Raft", "Storage", "StoreV2", "Membership", "Histories", "Exploration", "Simulation", "TestSupport"]
     ),
     // Holds the code against the tables of Tests/Contract.
     (
         "ContractTests",
         [
-            "EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdHTTP", "CommandLine", "MVCC", "Cluster", "Lease", "Gateway",
-            "MemberFlags", "Service", "Replica", "Peer", "MemberPages", "Member", "Proxy", "EtcdutlCommands", "EtcdctlCommands",
+            "EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Lease", "Replica", "EtcdSystem", "EtcdHTTP", "CommandLine", "Gateway", "Service",
+            "MemberFlags", "Peer", "Member", "Proxy", "EtcdutlCommands", "EtcdctlCommands",
         ]
     ),
     ("ProjectTests", []),
     (
         "FuzzTests",
         [
-            "EtcdBase", "EtcdWire", "EtcdPlatform", "Raft", "Storage", "EtcdHTTP", "TextIO", "CommandLine", "MVCC", "DataFiles", "MemberFlags",
-            "Peer",
-            "Archives", "Kubernetes", "Exports", "Offline", "EtcdctlCommands", "CEtcdSystem", "TestSupport",
+            "EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "EtcdSystem", "EtcdHTTP", "TextFormats", "CommandLine", "Archives", "Kubernetes",
+            "Exports", "MemberFlags", "DataFiles", "Peer", "Offline", "CEtcdSystem", "TestSupport",
         ]
     ),
 ]
@@ -385,12 +399,14 @@ let executableTargets: [Target] = executables.map { executable in
 // What tests share, programs for measuring and probing the transport alone, and a program that crashes; not shipped.
 let supportTargets: [Target] = [
     .target(
-        name: "TestSupport", dependencies: ["EtcdBase", "EtcdPlatform", "CEtcdSystem"], path: "Tests/Support/TestSupport", swiftSettings: settings),
-    .executableTarget(
-        name: "transport-echo", dependencies: ["EtcdBase", "EtcdPlatform", "EtcdHTTP", "CEtcdSystem"], path: "Tests/Benchmark/TransportEcho",
+        name: "TestSupport", dependencies: ["EtcdBase", "EtcdSystem", "EtcdNetwork", "CEtcdSystem"], path: "Tests/Support/TestSupport",
         swiftSettings: settings),
     .executableTarget(
-        name: "crash-probe", dependencies: ["EtcdBase", "EtcdPlatform", "CommandLine", "CEtcdSystem"], path: "Tests/Support/CrashProbe",
+        name: "transport-echo", dependencies: ["EtcdBase", "EtcdSystem", "EtcdNetwork", "EtcdHTTP", "CEtcdSystem"],
+        path: "Tests/Benchmark/TransportEcho",
+        swiftSettings: settings),
+    .executableTarget(
+        name: "crash-probe", dependencies: ["EtcdBase", "EtcdSystem", "CommandLine", "CEtcdSystem"], path: "Tests/Support/CrashProbe",
         swiftSettings: settings),
     .executableTarget(
         name: "store-bench", dependencies: ["EtcdBase", "EtcdWire", "Storage", "MVCC", "StoreV2", "CEtcdSystem"], path: "Tests/Benchmark/StoreBench",

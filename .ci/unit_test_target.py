@@ -9,20 +9,21 @@ ROOT = pathlib.Path(__file__).resolve().parents[1]
 
 
 def table(name: str) -> dict[str, list[str]]:
-    """The rows of the table `modules` or `tests`: each target with its imports, in the order of the manifest."""
+    """The rows of the table that has this name: each target with its imports, or each folder with its targets."""
     manifest = (ROOT / "Package.swift").read_text(encoding="utf-8")
     text = manifest.split(f"\nlet {name}: ")[1].split("\n]\n")[0]
-    rows = re.findall(r'"(\w+)",\s*\[([^\]]*)\]', text)
+    rows = re.findall(r'"(\w+)"[,:]\s*\[([^\]]*)\]', text)
     return {target: re.findall(r'"(\w+)"', imports) for target, imports in rows}
 
 
 def target_of(module: str) -> str | None:
-    """The test target that is named after the module, or else the first one that imports it."""
+    """The test target that is named after the module, or else the first one that imports it, in the same folder if possible."""
     tests = table("tests")
     own = (module.removeprefix("Etcd") or module) + "Tests"
     if own in tests:
         return own
-    return next((target for target, imports in tests.items() if module in imports), None)
+    near = [target for folder, modules in table("sourceFolders").items() if module in modules for target in table("testFolders")[folder]]
+    return next((target for target in [*near, *tests] if module in tests[target]), None)
 
 
 def select(name: str) -> str:

@@ -91,7 +91,7 @@ for name in $shipped; do
         echo "release: $name is not static: it needs these libraries" >&2
         exit 1
     fi
-    # glibc's name service loads shared libraries at run time, which a static executable cannot count on. EtcdPlatform/Network/Names resolves names here.
+    # glibc's name service loads shared libraries at run time, which a static executable cannot count on. EtcdNetwork/Names resolves names here.
     # OpenSSL and Swift's runtime bring calls of getaddrinfo and dlopen that are never reached.
     if nm "$built" | grep -E ' (getpw(nam|uid|ent)|getgr(nam|gid|ent)|initgroups)(_r)?$' >&2; then
         echo "release: $name uses these functions, which do not work in a static executable" >&2

@@ -4,7 +4,6 @@ import Testing
 
 @testable import CommandLine
 @testable import Proxy
-@testable import ProxySetup
 
 /// The flags of `etcd`, with the names of releases 3.5 and 3.6.
 @Suite struct FlagTests {

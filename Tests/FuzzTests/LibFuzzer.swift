@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 // The two functions that libFuzzer's `main` calls. Only `.ci/fuzz.sh` builds this file, and no tests with it.
 

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Glibc
 
 /// Calls `body` with the path of a file that has these bytes, in a folder of its own, and removes both.

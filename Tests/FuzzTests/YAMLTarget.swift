@@ -1,7 +1,6 @@
 import MemberFlags
 
-@testable import CommandLine
-@testable import TextIO
+@testable import TextFormats
 
 extension FuzzTarget {
     /// The configuration file.

@@ -4,7 +4,7 @@ import Foundation
 /// is allowed.
 struct ModuleTable {
     struct Module {
-        let layer: Int
+        let tier: String
         let optimization: String
         let name: String
         let dependencies: Set<String>
@@ -28,8 +28,8 @@ struct ModuleTable {
     init(root: URL) throws {
         self.root = root
         let manifest = try String(contentsOf: root.appending(path: "Package.swift"), encoding: .utf8)
-        modules = manifest.matches(of: #/^    \(\s*(\d+), \.(\w+), "(\w+)",\s*\[([^\]]*)\]\s*\)/#.anchorsMatchLineEndings()).map {
-            Module(layer: Int($0.1)!, optimization: String($0.2), name: String($0.3), dependencies: Self.names(in: $0.4))
+        modules = manifest.matches(of: #/^    \(\s*\.(\w+), \.(\w+), "(\w+)",\s*\[([^\]]*)\]\s*\)/#.anchorsMatchLineEndings()).map {
+            Module(tier: String($0.1), optimization: String($0.2), name: String($0.3), dependencies: Self.names(in: $0.4))
         }
         let section = manifest.split(separator: "let executables").last?.split(separator: "let tests").first ?? ""
         executables = section.matches(of: #/\(\s*"([\w-]+)",\s*\[([^\]]*)\]\s*\)/#).map {

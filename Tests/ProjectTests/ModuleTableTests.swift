@@ -17,19 +17,17 @@ import Testing
         #expect(table.files.count > 50)
     }
 
-    @Test func `a module depends only on modules of lower layers`() {
-        let layers = Dictionary(uniqueKeysWithValues: table.modules.map { ($0.name, $0.layer) })
-        let order = Dictionary(uniqueKeysWithValues: table.modules.enumerated().map { ($1.name, $0) })
-        for module in table.modules {
-            for dependency in module.dependencies where !table.systemLibraries.contains(dependency) {
-                guard let layer = layers[dependency], let place = order[dependency] else {
-                    Issue.record("\(module.name) depends on \(dependency), which the table doesn't list")
-                    continue
-                }
-                #expect(layer < module.layer, "\(module.name) is not above \(dependency)")
-                #expect(place < order[module.name]!, "\(dependency) is listed after \(module.name), which depends on it")
-            }
+    @Test func `a module depends only on earlier modules, and the tiers ascend`() {
+        let tiers = table.modules.compactMap { ["base", "core", "platform", "logic"].firstIndex(of: $0.tier) }
+        #expect(tiers.count == table.modules.count && tiers == tiers.sorted())
+        for (place, module) in table.modules.enumerated() {
+            let earlier = table.systemLibraries.union(table.modules[..<place].map(\.name))
+            #expect(module.dependencies.subtracting(earlier).isEmpty, "\(module.name) depends on a module that is not listed before it")
         }
+    }
+
+    @Test func `only the messages are exported again`() {
+        #expect(table.files.filter { $0.lines.contains { $0.hasPrefix("@_exported") } }.map(\.module) == ["EtcdWire"])
     }
 
     /// All that is compiled or linked with a module.
@@ -49,11 +47,11 @@ import Testing
 
     @Test func `every module of the request path is optimized`() throws {
         let servers: Set<String> = [
-            "Raft", "Storage", "MVCC", "ClusterCore", "Lease", "Auth", "StoreV2", "StateMachine", "Safeguards", "Replica", "DataFiles", "Gateway",
+            "Raft", "Storage", "MVCC", "Membership", "Lease", "Auth", "StoreV2", "StateMachine", "Safeguards", "Replica", "DataFiles", "Gateway",
             "Service", "APIV2", "Peer", "MemberPages", "Member", "Proxy",
         ]
         // These hold what runs for a start, a connection or an operator's call (ARCHITECTURE §3).
-        let rare = ["EtcdWireAdmin", "EtcdPlatform"]
+        let rare = ["EtcdWireAdmin", "EtcdNetwork"]
         for name in try servers.union(needed(by: "EtcdClientCore")).subtracting(table.systemLibraries).subtracting(rare) {
             let module = try #require(table.modules.first { $0.name == name })
             #expect(module.optimization == (["StoreV2", "APIV2", "Safeguards"].contains(name) ? "size" : "speed"), "\(name)")
@@ -70,9 +68,9 @@ import Testing
     }
 
     @Test(arguments: [
-        ("EtcdPlatform", "EtcdWireCore"), ("Etcd", "CLMDB"), ("Service", "CLMDB"), ("Proxy", "CLMDB"), ("BackupService", "Member"),
-        ("BackupService", "EtcdutlCommands"), ("CommandLine", "MemberFlags"), ("Replica", "EtcdPlatformCore"),
-        ("Simulation", "EtcdPlatformCore"), ("EtcdCoordination", "EtcdPlatformCore"), ("Etcd", "CStacks"),
+        ("EtcdNetwork", "EtcdWireCore"), ("Etcd", "CLMDB"), ("Service", "CLMDB"), ("Proxy", "CLMDB"), ("BackupService", "Member"),
+        ("BackupService", "EtcdutlCommands"), ("CommandLine", "MemberFlags"), ("Replica", "EtcdSystem"),
+        ("Simulation", "EtcdSystem"), ("EtcdCoordination", "EtcdSystem"), ("Etcd", "CStacks"),
     ])
     func `clients and services need no database, and the core no input or output`(module: String, other: String) throws {
         #expect(try needed(by: other).contains(other))
@@ -85,12 +83,12 @@ import Testing
         #expect(modules.contains("StateMachine"))
         #expect(!modules.contains("Replica"))
     }
-    @Test func `the architecture shows each module in its layer`() throws {
+
+    @Test func `the architecture shows each module in its tier`() throws {
         let text = try String(contentsOf: table.root.appending(path: "ARCHITECTURE.md"), encoding: .utf8)
-        let picture = try #require(text.split(separator: "```").first { $0.contains("EtcdBase") && $0.contains("layer  ") })
-        let rows = picture.matches(of: #/^ *(\d+) (.*)$/#.anchorsMatchLineEndings())
-        let shown = rows.flatMap { row in row.2.matches(of: #/[A-Z]\w+/#).map { "\(row.1) \($0.0)" } }
-        #expect(Set(shown) == Set(table.modules.map { "\($0.layer) \($0.name)" }))
+        let rows = text.matches(of: #/^\| (base|core|platform|logic) \|(.*)$/#.anchorsMatchLineEndings())
+        let shown = rows.flatMap { row in row.2.matches(of: #/`(\w+)`/#).map { "\(row.1) \($0.1)" } }
+        #expect(Set(shown) == Set(table.modules.map { "\($0.tier) \($0.name)" }))
     }
 
     @Test func `a file imports only what the table gives its module`() {

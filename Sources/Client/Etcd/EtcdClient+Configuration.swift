@@ -1,7 +1,8 @@
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 
 extension EtcdClient {
     /// How a client reaches the cluster.

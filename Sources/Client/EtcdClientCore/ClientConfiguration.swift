@@ -1,6 +1,7 @@
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 
 /// How a client reaches the cluster. Times are in seconds; those above 292 years count as 292 years.
 public struct ClientConfiguration: Sendable {

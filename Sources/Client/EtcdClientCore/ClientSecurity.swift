@@ -1,5 +1,6 @@
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 
 /// How a client protects its connections with TLS.
 ///

@@ -1,7 +1,7 @@
-import Cluster
 import EtcdBase
 import Lease
 import MVCC
+import Membership
 import Raft
 import Safeguards
 import StateMachine

@@ -1,8 +1,9 @@
-import Cluster
 import EtcdBase
 import EtcdWire
+import Histories
 import Lease
 import MVCC
+import Membership
 import Raft
 import Safeguards
 import StateMachine

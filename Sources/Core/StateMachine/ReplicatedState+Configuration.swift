@@ -1,5 +1,6 @@
-import Cluster
 import EtcdBase
+import Histories
+import Membership
 
 /// When the leader compacts by itself (`--auto-compaction-mode`, `--auto-compaction-retention`).
 package enum AutoCompaction: Sendable, Equatable {

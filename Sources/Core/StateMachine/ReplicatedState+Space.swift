@@ -1,7 +1,7 @@
-import Cluster
 import EtcdBase
 import EtcdWire
 import MVCC
+import Membership
 import Storage
 
 /// What a member knows about space while it applies entries. It is not replicated, and no change of the data depends on it.

@@ -1,6 +1,6 @@
 import BackupService
 import CommandLine
-import EtcdPlatform
+import EtcdSystem
 
 CrashReport.install()
 VisiblePasswords.mask()

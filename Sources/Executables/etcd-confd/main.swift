@@ -1,6 +1,6 @@
 import CommandLine
 import Confd
-import EtcdPlatform
+import EtcdSystem
 
 CrashReport.install()
 VisiblePasswords.mask()

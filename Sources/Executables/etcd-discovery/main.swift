@@ -1,6 +1,6 @@
 import CommandLine
 import DiscoveryService
-import EtcdPlatform
+import EtcdSystem
 
 CrashReport.install()
 VisiblePasswords.mask()

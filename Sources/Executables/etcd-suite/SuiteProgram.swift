@@ -2,7 +2,7 @@ import BackupService
 import CommandLine
 import Confd
 import DiscoveryService
-import EtcdPlatform
+import EtcdSystem
 import EtcdctlCommands
 import EtcdutlCommands
 import Glibc

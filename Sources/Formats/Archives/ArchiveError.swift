@@ -1,4 +1,4 @@
-import EtcdPlatform
+import EtcdSystem
 import Glibc
 
 /// Why a file cannot be packed or unpacked, or a key cannot be used. It never contains a private key, even one that was given in place of a path.

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// Bytes that are made piece by piece as they are read. Each step of packing and unpacking reads one stream and is the source of the next, so that
 /// the memory does not depend on the size of a file. One thread uses it.

@@ -1,4 +1,4 @@
-import EtcdPlatform
+import EtcdSystem
 
 /// Undoes `Packing`, and what the programs `zstd` and `age` do. The first bytes decide which steps are needed, never a file's name.
 package struct Unpacking: Sendable {

@@ -1,5 +1,6 @@
 import CommandLine
 import EtcdBase
+import TextFormats
 
 /// The content of an export, or of the output of `etcdctl get -w json` or `consul kv export`. Decides whether a file is valid; all of it is checked
 /// before any is used. Unknown fields of an export are refused, because a misspelt one would lose a value.

@@ -1,5 +1,6 @@
 import CommandLine
 import EtcdBase
+import TextFormats
 
 /// Reads JSON piece by piece and counts its lines. Decides what an edit by hand may leave: comments, a comma before a closing bracket, no comma
 /// between the elements of a list, and a tab in a string. None of them makes a text ambiguous.

@@ -1,5 +1,5 @@
-import CommandLine
 import EtcdBase
+import TextFormats
 
 /// Writes the JSON of an export (docs/reference/export.md). Decides which bytes stand as text and which as base64, and escapes what an editor or a
 /// terminal might change or hide.

@@ -1,4 +1,4 @@
-import CommandLine
+import TextFormats
 
 /// How messages and previews name keys.
 package enum KeyText {

@@ -1,4 +1,4 @@
-import CommandLine
+import TextFormats
 
 extension NearMiss {
     /// The end of a message about a prefix that has no key.

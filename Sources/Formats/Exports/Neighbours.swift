@@ -1,4 +1,4 @@
-import CommandLine
+import TextFormats
 
 /// Finds out whether a prefix reaches further than its user may think: `/app` also selects `/apple`, which is its neighbour.
 ///

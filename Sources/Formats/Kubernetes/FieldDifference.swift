@@ -1,4 +1,4 @@
-import CommandLine
+import TextFormats
 
 /// A field in which two objects differ.
 package struct FieldDifference: Sendable {

@@ -1,4 +1,4 @@
-import CommandLine
+import TextFormats
 
 /// A decoded value, or a part of it, in any of the encodings.
 enum KubernetesField: Equatable, Sendable {

@@ -1,5 +1,5 @@
-import CommandLine
 import EtcdBase
+import TextFormats
 
 /// Writes YAML with the indentation, the quotes and the line breaks that kubectl has, so that the two can be compared with diff(1).
 struct KubernetesYAML {

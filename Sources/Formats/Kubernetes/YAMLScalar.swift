@@ -1,5 +1,5 @@
-import CommandLine
 import EtcdBase
+import TextFormats
 
 /// Decides whether a line of printable text needs quotes in YAML 1.1, which is what Kubernetes reads.
 enum YAMLScalar {

@@ -1,7 +1,7 @@
-import Cluster
 import EtcdBase
 import EtcdHTTP
 import EtcdWire
+import Membership
 
 /// `/v2/members` and `/v2/machines`: the cluster's members, as this one knows them, and changes of the membership.
 package struct MemberCalls {

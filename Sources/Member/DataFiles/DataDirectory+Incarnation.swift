@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Storage
 
 /// Ties the files that etcd does not have to the log that they describe. Recipes that were written for etcd move, replace or delete only etcd's files.

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// The text that says with which data the member's cluster began, and what is left of a Go member.
 extension DataDirectory {

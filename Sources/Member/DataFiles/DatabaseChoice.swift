@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Storage
 
 /// Decides which file of a directory has the member's data, for the member and every tool: our `lmdb`, or upstream etcd's `db`. Changes nothing.

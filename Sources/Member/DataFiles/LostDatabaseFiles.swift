@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Storage
 
 /// The databases that a member has lost: damaged, or older than its log. They are kept beside their successor under names that end in `.damaged`.

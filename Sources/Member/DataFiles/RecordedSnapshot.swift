@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Storage
 
 /// Finds the snapshot of a Go member that writes no `.snap` files, as release 3.8 does: its log's record is all there is (formats.md §3).

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// The files by which a restore (`etcd-admin restore`) and a member agree on who may use a data directory. The two need not see each other's
 /// processes, so that this works between containers.

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// Small files whose writes are repeated until they succeed: a full disk is no reason to refuse a peer. Owned by the peer thread.
 package final class RetriedFiles {

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Storage
 
 /// A member's .snap files: written completely or not at all, listed, loaded and purged (formats.md §1, §3).

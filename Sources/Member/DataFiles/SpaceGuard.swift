@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Synchronization
 
 /// Watches the room on the file systems of the log and the database, so that writes are refused, with the space alarm, before

@@ -1,4 +1,4 @@
-import EtcdPlatform
+import EtcdSystem
 import Storage
 
 /// Why the log on disk can't be read or written. Every such error ends the member; nothing is retried.

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Storage
 
 /// Reads the log from disk at start, window by window, as `WALRecovery` demands.

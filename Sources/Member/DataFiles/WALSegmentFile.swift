@@ -1,4 +1,4 @@
-import EtcdPlatform
+import EtcdSystem
 import Storage
 
 /// An open segment with its exclusive lock, which ends with the last reference.

@@ -1,8 +1,9 @@
-import Cluster
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
+import MemberData
 import MemberFlags
+import Membership
 import Replica
 import Service
 

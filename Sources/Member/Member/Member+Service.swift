@@ -1,6 +1,7 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
+import Joining
 import MemberFlags
 
 /// What those who operate a running member want of it: other settings (SIGHUP), and signs of life (systemd).

@@ -1,6 +1,6 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// What the start scripts of the image bitnami/etcd would make of a container's variables (docs/reference/images.md).
 ///

@@ -1,6 +1,6 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 extension EtcdConfiguration {
     static let bcryptCosts: ClosedRange<UInt64> = 4...31

@@ -1,6 +1,8 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
+import TextFormats
 
 /// Values that etcd derives from the machine, and values that it starts on although they make no sense.
 extension EtcdConfiguration {

@@ -1,6 +1,6 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 extension EtcdConfiguration {
     /// How a member without data finds the others when no flag lists them.

@@ -1,6 +1,6 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// Makes a configuration from flags: applies defaults that depend on other flags, and replaces zeros that stand for built-in
 /// values.

@@ -1,6 +1,7 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
+import TextFormats
 
 extension EtcdConfiguration {
     package struct Log: Sendable, Equatable {

@@ -1,6 +1,6 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// A member does not start if a setting asks for protection that it would not give.
 extension EtcdConfiguration {

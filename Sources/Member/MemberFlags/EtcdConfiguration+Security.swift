@@ -1,6 +1,6 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 extension TransportSecurity {
     /// `prefix` is "" for the flags about clients and "peer-" for those about members.

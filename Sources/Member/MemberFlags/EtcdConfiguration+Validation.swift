@@ -1,6 +1,6 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// The checks that etcd makes before it starts, and those that only a member without data must pass.
 extension EtcdConfiguration {

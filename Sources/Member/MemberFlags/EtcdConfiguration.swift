@@ -1,6 +1,6 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// The configuration of a member: every setting of `etcd` with its type, and with built-in values in place of zeros.
 ///

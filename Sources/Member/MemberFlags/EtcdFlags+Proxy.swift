@@ -1,6 +1,6 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// Have `etcd` serve clients as a proxy instead of as a member.
 extension EtcdFlags {

@@ -1,5 +1,6 @@
 import CommandLine
 import EtcdBase
+import TextFormats
 
 /// The features that `--feature-gates` turns on and off, with the names of releases 3.6 and 3.7.
 ///

@@ -1,6 +1,6 @@
-import EtcdPlatform
 import CommandLine
 import EtcdBase
+import EtcdSystem
 
 /// The arguments and variables that a member shows in the process list, where security scanners look for its settings (SECURITY.md).
 ///

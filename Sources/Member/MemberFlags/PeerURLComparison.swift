@@ -1,5 +1,6 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 
 /// Compares two lists of peer URLs as etcd does: by their texts and, where these differ, by the addresses to which their names
 /// resolve. `localhost` and unix sockets are not resolved.

@@ -1,6 +1,6 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// The password of `ETCD_ROOT_PASSWORD` or `ETCD_ROOT_PASSWORD_FILE`. It is no flag, because every user of a machine can read command lines.
 ///

@@ -1,4 +1,4 @@
-import EtcdPlatform
+import EtcdSystem
 
 /// What the pages about health have answered.
 package final class HealthMetrics: Sendable {

@@ -1,8 +1,8 @@
-import Cluster
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
+import Membership
 import Replica
 import Service
 

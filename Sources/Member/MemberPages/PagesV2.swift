@@ -1,9 +1,9 @@
 import APIV2
-import Cluster
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
+import Membership
 import Replica
 import Service
 import StoreV2

@@ -1,7 +1,7 @@
-import Cluster
 import CommandLine
 import EtcdBase
 import EtcdWire
+import Membership
 import Replica
 import Service
 

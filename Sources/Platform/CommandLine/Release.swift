@@ -7,6 +7,14 @@ package enum Release {
     /// Our own release.
     package static let version = "0.1.0"
 
+    package static var platform: String {
+        #if arch(x86_64)
+            "linux/amd64"
+        #else
+            "linux/arm64"
+        #endif
+    }
+
     /// The commit that the program was built from. `Sources/Scripts/release.sh` writes it over this text in the linked file, so that a new
     /// commit compiles nothing.
     package static var commit: String {

@@ -1,4 +1,4 @@
-import EtcdPlatform
+import EtcdSystem
 import Glibc
 
 /// Masks the passwords that the process list shows in this process's arguments and variables.

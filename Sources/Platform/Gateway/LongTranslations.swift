@@ -1,6 +1,6 @@
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 
 /// Long answers to the JSON requests of one server. To make text of a megabyte takes some milliseconds, in which the loop serves
 /// nobody else. So they become text in pieces, in turn, and short answers do not wait for them. No more becomes text than the client reads.

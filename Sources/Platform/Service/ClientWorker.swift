@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Synchronization
 
 /// Threads for slow work that clients ask for, such as checking a password. They keep it away from the client loops,

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// The metric by which a dashboard finds the proxies and backup services of a cluster: it joins them with the members' `etcd_server_id`.
 package enum ClusterMemberMetric {

@@ -2,7 +2,8 @@ import CEtcdSystem
 import CommandLine
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 
 /// The main loop of a service: it tells systemd how the service is, and ends by a signal. Signals must have been blocked (`Signals.block`).
 package final class ServiceLoop {

@@ -1,5 +1,5 @@
 import CommandLine
-import EtcdPlatform
+import EtcdSystem
 
 /// What the programs of all services do in the same way.
 package enum ServiceProgram {

@@ -1,6 +1,6 @@
-import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
+import TextFormats
 
 /// Which backup somebody means who names a moment. Pure functions.
 ///

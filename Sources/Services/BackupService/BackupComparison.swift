@@ -1,6 +1,6 @@
 import Archives
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Offline
 
 /// Compares a new backup with what was stored before it began, and marks the break if it is no later state of that. Leaves the rules to

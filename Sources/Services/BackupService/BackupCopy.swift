@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// A file that receives a backup. Its owner gives it a name for others when it is complete and, if need be, checked.
 final class BackupCopy {

@@ -1,4 +1,4 @@
-import EtcdPlatform
+import EtcdSystem
 
 /// Why there is no backup, in words that say what to do.
 struct BackupFailure: Error, CustomStringConvertible {

@@ -1,7 +1,8 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Offline
+import TextFormats
 
 /// Makes the snapshot that `etcd-backup fetch` was asked for: unpacks a backup, checks it, and adds recorded changes. Leaves the choice of both to
 /// `RestorePoint`, and chooses again if a file turns out to be damaged, or was merged or removed meanwhile.

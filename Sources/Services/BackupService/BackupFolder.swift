@@ -1,6 +1,6 @@
 import CEtcdSystem
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Offline
 
 /// Backups as files of one folder, which may be of another machine. Files with other names are left alone.

@@ -1,6 +1,7 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
+import TextFormats
 
 /// `etcd-backup list`: what the storage holds.
 struct BackupListing {

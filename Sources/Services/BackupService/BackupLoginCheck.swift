@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// Tries the login between backups, so that `/faults` reports a changed password before the next backup is due. It contacts the cluster only
 /// if that page is in use. It runs on a thread of its own.

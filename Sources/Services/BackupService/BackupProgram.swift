@@ -1,7 +1,7 @@
 import CEtcdSystem
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Service
 
 /// The program `etcd-backup`: makes and verifies backups of a cluster.

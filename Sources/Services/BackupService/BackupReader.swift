@@ -1,8 +1,9 @@
 import Archives
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Offline
+import TextFormats
 
 /// Reads stored files back, unpacks and checks them. `fetch` and `list --verify` both use it, and so find the same. Damage is a failure with the
 /// reason `verification`.

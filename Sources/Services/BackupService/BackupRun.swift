@@ -1,7 +1,7 @@
 import Archives
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 import Offline
 import Restoration

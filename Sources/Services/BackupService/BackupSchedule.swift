@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// Makes backups in time, tries again after failures, and removes those that the rule no longer keeps. A thread of its own.
 struct BackupSchedule {

@@ -1,8 +1,8 @@
 import CEtcdSystem
-import CommandLine
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import Service
 
 /// The service's threads: one makes backups, one checks the login, one reports to the members, and the main one answers requests and

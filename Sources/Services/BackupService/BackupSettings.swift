@@ -2,7 +2,7 @@ import Archives
 import CommandLine
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
+import EtcdSystem
 import MemberFlags
 
 /// The settings of a backup and of its storage, from flags and environment variables.

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 extension FileDescriptor {
     /// Reads the file from `offset` on in pieces of a megabyte at most: `count` bytes, or all up to its end.

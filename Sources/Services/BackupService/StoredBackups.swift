@@ -1,7 +1,8 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Service
+import TextFormats
 
 /// `etcd-backup fetch`, and what it shares with `list`.
 enum StoredBackups {

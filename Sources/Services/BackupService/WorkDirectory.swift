@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Synchronization
 
 /// Where a snapshot is downloaded and restored on trial. What is left in it belongs to interrupted work, and goes.

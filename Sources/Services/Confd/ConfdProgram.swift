@@ -1,7 +1,7 @@
-import Glibc
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
+import Glibc
 import Service
 
 /// The program `etcd-confd`: renders configuration files from templates and keys.

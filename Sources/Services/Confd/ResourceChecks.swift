@@ -1,8 +1,6 @@
-import CommandLine
-import ConfdData
 import ConfdTemplates
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Service
 
 /// --check-config, --validate and --preflight. They write no file and run no command.

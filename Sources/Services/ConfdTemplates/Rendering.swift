@@ -1,9 +1,9 @@
-import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import GoRegexp
 import GoTemplate
 import OpenPGP
+import TextFormats
 
 /// One run of a template and of the files that it includes, on one thread. Its functions are in the folder `Functions`.
 final class Rendering {

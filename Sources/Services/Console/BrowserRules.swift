@@ -1,6 +1,6 @@
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import Gateway
 
 /// What the console demands beyond `SiteRules`, and what a browser lets its page do. `--cors` and a star in `--host-whitelist` have no effect

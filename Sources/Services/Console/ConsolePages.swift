@@ -1,7 +1,7 @@
 import CommandLine
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 import Gateway
 import Service

@@ -1,5 +1,5 @@
 import CEtcdOpenSSL
-import EtcdPlatform
+import EtcdSystem
 import Synchronization
 
 /// Who may use a console that calls with its owner's credentials: whoever has exchanged the present secret for a session.

@@ -1,6 +1,7 @@
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import Service
 
 /// Who serves the console, and what it may do there. One value for all loops of a server.

@@ -1,9 +1,9 @@
 import CConsoleFiles
 import CEtcdSystem
-import CommandLine
 import EtcdBase
 import EtcdHTTP
 import Synchronization
+import TextFormats
 
 /// One of the files that are compiled into the program, and how it is sent. Any thread.
 final class WebFile: Sendable {

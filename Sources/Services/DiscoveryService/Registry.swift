@@ -1,7 +1,7 @@
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 
 /// Tokens, and the founders that have registered under them: keys of an etcd cluster, where members of 3.6 look for them.

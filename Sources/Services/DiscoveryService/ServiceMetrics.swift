@@ -1,4 +1,4 @@
-import EtcdPlatform
+import EtcdSystem
 
 /// What the service counts.
 struct ServiceMetrics {

@@ -1,7 +1,7 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
+import EtcdSystem
 
 /// The settings of the discovery service, from flags and environment variables.
 struct ServiceSettings: Sendable {

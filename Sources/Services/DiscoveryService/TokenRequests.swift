@@ -1,9 +1,8 @@
 import APIV2
-import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 import StoreV2
 

@@ -1,7 +1,7 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
+import EtcdSystem
 import Glibc
 import Member
 import MemberFlags

@@ -1,4 +1,4 @@
-import CommandLine
+import TextFormats
 
 /// Why a request has failed, as its client is told. Where the original has a message for the same mistake, it is the same.
 struct MetadFailure: Error {

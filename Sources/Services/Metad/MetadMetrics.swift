@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// What `/metrics` shows of the service itself.
 struct MetadMetrics {

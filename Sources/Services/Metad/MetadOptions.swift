@@ -1,6 +1,7 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
+import TextFormats
 
 /// The flags, completed by the file `--config`. Remembers where each value is from.
 struct MetadOptions {

@@ -1,5 +1,5 @@
 import CommandLine
-import EtcdPlatform
+import EtcdSystem
 import Glibc
 import Service
 

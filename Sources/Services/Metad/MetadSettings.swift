@@ -1,7 +1,7 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
+import EtcdSystem
 
 /// The settings of the metadata service, from its flags and its file. No message shows the password.
 struct MetadSettings {

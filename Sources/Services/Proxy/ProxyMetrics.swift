@@ -1,6 +1,6 @@
 import CommandLine
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import Service
 
 /// What the proxy counts. Each part registers its own in `registry`.

@@ -2,7 +2,7 @@ import Console
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import Service
 
 /// Plain requests: the proxy's own pages, and all others for the members. Loop's thread.

@@ -1,6 +1,7 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import MemberFlags
 
 /// The proxies that the program `etcd` has in it.

@@ -1,6 +1,6 @@
 import CommandLine
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import Glibc
 import Service
 

@@ -4,7 +4,8 @@ import Console
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import Gateway
 import Service
 

@@ -1,7 +1,7 @@
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 
 /// The health check of `etcd grpc-proxy`: a linearizable read over gRPC. It succeeds under NOSPACE, and needs no HTTP port on the members.

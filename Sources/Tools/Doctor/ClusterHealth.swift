@@ -1,6 +1,6 @@
-import CommandLine
 import EtcdBase
 import EtcdWire
+import TextFormats
 
 /// What the members have answered, by member id. The ids come from the answers' headers, because an address may lead to any member.
 package struct ClusterAnswers {

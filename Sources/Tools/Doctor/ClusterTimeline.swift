@@ -1,7 +1,7 @@
-import CommandLine
 import EtcdBase
 import EtcdHTTP
 import EtcdWire
+import TextFormats
 
 /// Merges the members' timelines into that of their cluster, in which an event that several have seen appears once. Leaves the asking to its callers.
 package struct ClusterTimeline {

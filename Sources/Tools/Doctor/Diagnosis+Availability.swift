@@ -1,6 +1,6 @@
-import CommandLine
 import EtcdBase
 import EtcdWire
+import TextFormats
 
 /// The rules about the quorum, and about members that are down, cut off or behind.
 extension Diagnosis {

@@ -1,6 +1,6 @@
-import CommandLine
 import EtcdBase
 import EtcdWire
+import TextFormats
 
 /// The rules about the members' data: whether it is the same, how much space it takes, and which versions hold it.
 extension Diagnosis {

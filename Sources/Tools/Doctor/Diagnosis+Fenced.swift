@@ -1,5 +1,5 @@
-import CommandLine
 import EtcdWire
+import TextFormats
 
 /// The rule about members that have yielded to another history, or were superseded by one.
 extension Diagnosis {

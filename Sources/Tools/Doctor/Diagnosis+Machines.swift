@@ -1,6 +1,7 @@
 import CommandLine
 import EtcdBase
 import EtcdWire
+import TextFormats
 
 /// The rules about a cluster with one member on each machine, between the steps of `etcd-admin`.
 extension Diagnosis {

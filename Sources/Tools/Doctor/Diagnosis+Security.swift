@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 
 /// The rules about certificates, the clocks on which they depend, and access without credentials.

@@ -1,6 +1,6 @@
-import CommandLine
 import EtcdBase
 import EtcdWire
+import TextFormats
 
 /// The rules about disks, links and watchers. They use only what happened during the observation.
 extension Diagnosis {

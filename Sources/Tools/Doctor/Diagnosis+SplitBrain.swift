@@ -1,6 +1,6 @@
-import CommandLine
 import EtcdBase
 import EtcdWire
+import TextFormats
 
 /// The finding for two histories that both serve: what each side has, and the commands to keep either side.
 extension Diagnosis {

@@ -1,6 +1,6 @@
-import CommandLine
 import EtcdBase
 import EtcdWire
+import TextFormats
 
 /// Decides from `DoctorFacts` what is wrong with a cluster and what could not be checked. Does no I/O.
 ///

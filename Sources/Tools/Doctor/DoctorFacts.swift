@@ -1,5 +1,6 @@
 import CommandLine
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import EtcdWire
 
 /// What `Examination` has learnt about a cluster, and all that `Diagnosis` may use. Times are seconds since the observation began.

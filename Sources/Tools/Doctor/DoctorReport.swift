@@ -1,6 +1,6 @@
-import CommandLine
 import EtcdBase
 import EtcdWire
+import TextFormats
 
 /// A `Diagnosis` as text for people and as JSON for programs.
 package struct DoctorReport {

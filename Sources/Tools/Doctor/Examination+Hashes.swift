@@ -1,6 +1,6 @@
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 
 /// Gets the members' hashes of one revision. This comes after the observation, which the work of hashing would disturb.

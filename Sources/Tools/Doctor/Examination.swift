@@ -2,8 +2,10 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import EtcdWire
+import TextFormats
 
 /// Gathers `DoctorFacts` with requests that every etcd has and that change nothing. Decides whom to ask, how often and for how long, and
 /// leaves the judgement to `Diagnosis`. The client's thread.

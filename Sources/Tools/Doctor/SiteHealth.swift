@@ -1,6 +1,6 @@
-import CommandLine
 import EtcdBase
 import EtcdWire
+import TextFormats
 
 /// Decides which site's loss the cluster survives, and says how far each standby is behind. Has no sites if no member names one.
 package struct SiteHealth {

@@ -1,6 +1,6 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Glibc
 
 /// A program that runs while the client's loop goes on. Its standard input is empty, as with etcd's own tool.

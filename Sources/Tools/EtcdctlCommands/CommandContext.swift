@@ -2,10 +2,12 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import EtcdWire
-import EtcdctlCore
+import KeyTools
 import MemberFlags
+import TextFormats
 
 /// The context of one run of a command: its arguments and flags, the environment, the output format, and the client.
 ///

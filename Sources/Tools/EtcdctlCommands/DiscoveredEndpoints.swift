@@ -1,8 +1,9 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
-import EtcdctlCore
+import EtcdSystem
+import KeyTools
+import TextFormats
 
 /// The endpoints that a domain's DNS records list, for `--discovery-srv`.
 enum DiscoveredEndpoints {

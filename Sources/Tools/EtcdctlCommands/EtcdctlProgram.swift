@@ -1,8 +1,8 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
-import EtcdctlCore
+import EtcdSystem
 import Glibc
+import KeyTools
 
 /// The tool's commands, and the flags that they have in common.
 package enum EtcdctlProgram {

@@ -1,7 +1,7 @@
-import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdWire
+import TextFormats
 
 extension NearMiss {
     /// Looks among a cluster's keys at a revision; 0 is the newest. It is only advice, so a failure ends the search without an error.

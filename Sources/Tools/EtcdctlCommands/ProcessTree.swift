@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Glibc
 
 /// The processes that descend from one, as /proc shows them. A process group cannot tell that: the program stays in ours, so that the terminal's

@@ -1,6 +1,5 @@
 import CommandLine
-import EtcdPlatform
-import Inspection
+import EtcdSystem
 import Offline
 
 /// `etcdutl backup`.

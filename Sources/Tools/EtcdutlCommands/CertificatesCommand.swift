@@ -1,6 +1,6 @@
 import CommandLine
-import EtcdPlatform
-import Inspection
+import EtcdNetwork
+import EtcdSystem
 import Offline
 
 /// `etcdutl certificates`: an authority, and what it signs for the members and clients of a cluster. etcd's tool has no such command.

@@ -1,11 +1,11 @@
 import CommandLine
 import DataFiles
 import EtcdBase
-import EtcdPlatform
-import Inspection
+import EtcdSystem
 import Offline
 import Storage
 import StoreV2
+import TextFormats
 
 /// `etcdutl check v2store`: whether a Go etcd of 3.6 or later could start on a data directory. It ends when it finds keys of the v2 API in the
 /// `.snap` file, or requests of that API in the log after it.

@@ -1,8 +1,8 @@
-import Cluster
 import CommandLine
 import DataFiles
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
+import Membership
 import Offline
 import Restoration
 import StateMachine

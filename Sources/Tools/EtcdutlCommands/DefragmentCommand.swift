@@ -1,9 +1,9 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
-import Inspection
+import EtcdSystem
 import Offline
 import Storage
+import TextFormats
 
 /// `etcdutl defrag`: returns free space in a stopped member's database to the file system.
 enum DefragmentCommand {

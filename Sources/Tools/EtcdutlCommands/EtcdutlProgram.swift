@@ -1,9 +1,7 @@
-import Cluster
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Glibc
-import Inspection
 import Offline
 
 /// `etcdutl`: works on data directories and snapshot files, never on a running member. It never changes a snapshot file.

@@ -1,8 +1,8 @@
-import Cluster
 import DataFiles
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
+import Membership
 import Offline
 import StateMachine
 import Storage

@@ -1,7 +1,7 @@
 import CommandLine
 import EtcdBase
-import Inspection
 import Offline
+import TextFormats
 
 /// `etcdutl hashkv`: the hash that members compare with each other, computed for a snapshot file or a stopped member's database.
 enum HashKVCommand {

@@ -1,12 +1,12 @@
-import Cluster
 import CommandLine
 import DataFiles
 import EtcdBase
-import EtcdPlatform
-import Inspection
+import EtcdSystem
+import Membership
 import Offline
 import StateMachine
 import Storage
+import TextFormats
 
 /// `etcdutl migrate`: makes a stopped member's data directory one of a Go etcd.
 ///

@@ -1,6 +1,6 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Offline
 
 /// The commands of `etcdutl` that `etcdctl` has too in release 3.5, where most scripts call them.

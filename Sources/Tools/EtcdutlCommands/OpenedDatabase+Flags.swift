@@ -1,5 +1,4 @@
 import CommandLine
-import Inspection
 import Offline
 
 /// The file of `snapshot status` and of `hashkv`.

@@ -1,6 +1,5 @@
 import CEtcdSystem
-import CommandLine
-import EtcdPlatform
+import EtcdSystem
 import Glibc
 import Offline
 

@@ -1,11 +1,11 @@
-import Cluster
 import CommandLine
 import EtcdBase
-import EtcdPlatform
-import Inspection
+import EtcdSystem
 import MemberFlags
+import Membership
 import Offline
 import Restoration
+import TextFormats
 
 /// `etcdutl snapshot restore`: its flags, and the new cluster that they describe.
 enum RestoreCommand {

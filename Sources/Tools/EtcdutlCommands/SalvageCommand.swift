@@ -1,10 +1,10 @@
 import CommandLine
 import DataFiles
 import EtcdBase
-import EtcdPlatform
-import Inspection
+import EtcdSystem
 import Offline
 import Storage
+import TextFormats
 
 /// `etcdutl snapshot salvage`: for a member whose database is damaged when nothing else has its data.
 enum SalvageCommand {

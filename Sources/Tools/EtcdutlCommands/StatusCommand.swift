@@ -1,8 +1,8 @@
 import CommandLine
 import EtcdBase
-import Inspection
 import Offline
 import Storage
+import TextFormats
 
 /// `etcdutl snapshot status`: what is in a snapshot file and whether it can be restored, without restoring it.
 ///

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Synchronization
 
 /// The comparison of a snapshot with its digest, for a thread of its own. Other threads see how far it is and what it has found.

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 extension Files {
     /// Makes a durable copy under a name that is not in use.

@@ -1,4 +1,4 @@
-import EtcdPlatform
+import EtcdSystem
 
 extension Logger {
     /// Logs for users, as etcd's tools do: one line of text for each message.

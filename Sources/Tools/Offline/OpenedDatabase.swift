@@ -1,6 +1,6 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Storage
 
 /// The one way from a path that a user names to the data that is meant: a snapshot, a backup, a database file or a stopped member, ours or Go's.

@@ -1,6 +1,6 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Storage
 
 /// A file that a user names where etcd takes a snapshot or a member's `db`, as a bbolt file.

@@ -1,7 +1,7 @@
-import Cluster
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
+import Membership
 import StateMachine
 import Storage
 import StoreV2

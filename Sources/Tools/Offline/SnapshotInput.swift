@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Storage
 
 /// A snapshot file from a user: a bbolt database, followed by the sha256 of its bytes if `snapshot save` wrote it (formats.md

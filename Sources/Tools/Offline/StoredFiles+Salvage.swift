@@ -1,8 +1,8 @@
-import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Storage
 import StoreV2
+import TextFormats
 
 extension StoredFiles {
     /// Makes the salvaged bbolt file at `path` one that can be restored, and applies the log to it.

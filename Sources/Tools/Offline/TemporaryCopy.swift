@@ -1,6 +1,6 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// A file for a copy of a user's data, which is there as long as this object.
 ///

@@ -1,7 +1,8 @@
 import Archives
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
+import TextFormats
 
 /// The content of a user's file that may be compressed or encrypted: the file itself, or a temporary copy that is there as long as this object.
 package final class UnpackedFile {

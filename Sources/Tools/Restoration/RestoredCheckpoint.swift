@@ -1,10 +1,11 @@
 import CommandLine
 import DataFiles
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import MemberFlags
 import Offline
 import Storage
+import TextFormats
 
 /// `--keep-bbolt` for a restore: writes `member/snap/db` beside the restored database, as a member with that setting would.
 package enum RestoredCheckpoint {

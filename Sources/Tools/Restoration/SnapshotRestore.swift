@@ -1,13 +1,14 @@
-import Cluster
-import CommandLine
 import DataFiles
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
+import Histories
+import Membership
 import Offline
 import StateMachine
 import Storage
 import StoreV2
+import TextFormats
 
 /// `etcdutl snapshot restore`: creates the data directory of a new member in a new cluster from a snapshot (formats.md §6).
 ///

@@ -1,7 +1,7 @@
-import Cluster
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import MVCC
+import Membership
 import Offline
 import Storage
 

@@ -1,8 +1,9 @@
-import EtcdBase
 import CEtcdSystem
-import Glibc
+import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
+import Glibc
 
 // A server for measuring and testing the transport alone. It answers every unary call of /…/Echo with the request's message,
 // returns what /…/Stream receives, and answers plain requests with a description of them. Usage: transport-echo [port] [unix

@@ -1,6 +1,7 @@
 import CEtcdSystem
 import EtcdBase
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import Testing
 
 @testable import EtcdClientCore

@@ -2,7 +2,8 @@ import CEtcdSystem
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import EtcdWire
 import Testing
 

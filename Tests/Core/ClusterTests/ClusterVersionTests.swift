@@ -1,6 +1,6 @@
-import Cluster
 import EtcdBase
 import EtcdWire
+import Membership
 import Testing
 
 private func report(_ minor: Int, max: Int? = nil) -> VersionReport {

@@ -1,6 +1,7 @@
-import Cluster
 import EtcdBase
 import EtcdWire
+import Histories
+import Membership
 
 /// Members for the tests of histories. The number of a member's first directory is its id.
 extension MemberHistory {

@@ -1,5 +1,5 @@
-import Cluster
 import EtcdBase
+import Membership
 import Testing
 
 /// The examples of formats.md §9, taken from a real etcd.

@@ -1,6 +1,6 @@
-import Cluster
 import EtcdBase
 import EtcdWire
+import Membership
 import Testing
 
 @Suite struct LineageTests {

@@ -1,5 +1,5 @@
-import Cluster
 import EtcdBase
+import Membership
 import Testing
 
 private func member(_ id: UInt64, started: Bool = true, learner: Bool = false) -> ClusterMember {

@@ -1,5 +1,7 @@
-import Cluster
 import EtcdBase
+import Histories
+import Membership
+import Safeguards
 import Testing
 
 private let me = ClusterMember(id: MemberID(1), name: "a", peerURLs: ["http://a:2380"])

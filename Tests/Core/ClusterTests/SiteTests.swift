@@ -1,6 +1,7 @@
-import Cluster
 import EtcdBase
 import EtcdWire
+import Histories
+import Membership
 import Testing
 
 /// Members 1 to 3 vote at `east`, and 4 to 6 are the standby at `west`.

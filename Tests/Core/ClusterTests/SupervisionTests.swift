@@ -1,5 +1,5 @@
-import Cluster
 import EtcdBase
+import Membership
 import Testing
 
 private func member(_ id: UInt64, _ change: (inout MemberHealth) -> Void = { _ in }) -> MemberHealth {

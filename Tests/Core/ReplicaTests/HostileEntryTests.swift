@@ -1,6 +1,6 @@
-import Cluster
 import EtcdBase
 import EtcdWire
+import Membership
 import Raft
 import Replica
 import TestSupport

@@ -1,8 +1,9 @@
-import Cluster
 import EtcdBase
 import EtcdWire
+import Membership
 import Raft
 import Replica
+import Safeguards
 import Storage
 import Testing
 

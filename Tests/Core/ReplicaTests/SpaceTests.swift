@@ -1,4 +1,3 @@
-import Cluster
 import EtcdBase
 import EtcdWire
 import MVCC
@@ -7,6 +6,7 @@ import StateMachine
 import Storage
 import Testing
 
+@testable import Membership
 @testable import Replica
 @testable import Safeguards
 

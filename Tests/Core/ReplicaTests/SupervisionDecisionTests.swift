@@ -1,5 +1,5 @@
-import Cluster
 import EtcdBase
+import Membership
 import Raft
 import Testing
 

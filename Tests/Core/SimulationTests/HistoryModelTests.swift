@@ -1,5 +1,6 @@
-import Cluster
 import Exploration
+import Histories
+import Membership
 import Simulation
 import Testing
 

@@ -1,9 +1,9 @@
 import APIV2
 import Auth
-import Cluster
 import EtcdBase
 import EtcdHTTP
 import EtcdWire
+import Membership
 import StoreV2
 import Testing
 

@@ -1,10 +1,9 @@
-import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import MemberFlags
 import Testing
 
-@testable import Discovery
+@testable import Joining
 
 /// Which DNS records are members, and which of them is this one.
 @Suite struct FoundersInDNSTests {

@@ -1,11 +1,10 @@
-import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import MemberFlags
 import TestSupport
 import Testing
 
-@testable import Discovery
+@testable import Joining
 
 /// A registry in memory, in which others register while a member waits.
 private final class ScriptedRegistry: FounderRegistry {

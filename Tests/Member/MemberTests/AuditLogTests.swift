@@ -1,12 +1,11 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 import Replica
 import TestSupport
 import Testing
 
 @testable import Member
-@testable import MemberStart
 
 @Suite struct AuditLogTests {
     private func line(_ method: RequestMethod, _ request: some WireMessage, code: Int = 0) -> String {

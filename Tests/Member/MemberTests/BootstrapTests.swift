@@ -1,15 +1,15 @@
-import Cluster
-import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import MemberFlags
+import Membership
 import Replica
 import Service
 import TestSupport
 import Testing
 
+@testable import Joining
 @testable import Member
-@testable import MemberStart
+@testable import MemberData
 
 /// What a start refuses before it has written anything.
 @Suite struct BootstrapTests {

@@ -1,6 +1,7 @@
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import EtcdWire
 import MVCC
 import MemberPages
@@ -10,7 +11,6 @@ import TestSupport
 import Testing
 
 @testable import Member
-@testable import MemberStart
 @testable import Replica
 
 /// A client loop whose replica is the test.

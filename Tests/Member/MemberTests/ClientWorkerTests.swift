@@ -1,4 +1,4 @@
-import EtcdPlatform
+import EtcdSystem
 import Service
 import Synchronization
 import Testing

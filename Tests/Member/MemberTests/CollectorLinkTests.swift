@@ -1,13 +1,11 @@
 import CEtcdSystem
-import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import MemberFlags
 import Synchronization
 import Testing
 
 @testable import Member
-@testable import MemberStart
 
 /// Accepts connections, says that it speaks HTTP/2, and answers nothing.
 private final class SilentCollector: Sendable {

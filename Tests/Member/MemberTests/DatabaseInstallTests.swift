@@ -1,17 +1,16 @@
-import Cluster
 import DataFiles
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
+import Membership
 import Peer
 import Raft
 import Replica
-import Storage
 import TestSupport
 import Testing
 
 @testable import Member
-@testable import MemberStart
+@testable import MemberData
 @testable import Storage
 
 @Suite struct DatabaseInstallTests {

@@ -2,7 +2,6 @@ import EtcdBase
 import Testing
 
 @testable import Member
-@testable import MemberStart
 
 /// Rolling restarts under load: what followers had sent a leader when it went was lost, and their clients waited in vain.
 @Suite struct DepartureTests {

@@ -1,12 +1,12 @@
-import Cluster
-import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import MemberFlags
+import Membership
 import Service
 
+@testable import Joining
 @testable import Member
-@testable import MemberStart
 
 func configuration(_ arguments: String...) throws -> EtcdConfiguration {
     guard case .serve(let flags, _) = try EtcdInvocation(arguments: arguments, environment: []) else {

@@ -4,7 +4,7 @@ import Storage
 import Testing
 
 @testable import Member
-@testable import MemberStart
+@testable import MemberData
 
 @Suite struct ForcedClusterTests {
     private func change(_ index: UInt64, _ kind: ConfigurationChange.Kind, _ id: UInt64) -> Entry {

@@ -1,10 +1,9 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import TestSupport
 import Testing
 
 @testable import Member
-@testable import MemberStart
 
 @Suite struct HealthCheckTests {
     @Test func `a member is starting until it has a replica`() throws {

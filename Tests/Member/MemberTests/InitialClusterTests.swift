@@ -1,16 +1,16 @@
-import Cluster
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import MemberFlags
+import Membership
 import Replica
 import Service
 import StateMachine
 import Storage
 import Testing
 
+@testable import Joining
 @testable import Member
-@testable import MemberStart
 
 @Suite struct InitialClusterTests {
     private let three = "c=http://127.0.0.1:42580,a=http://127.0.0.1:42380,b=http://127.0.0.1:42480"

@@ -1,13 +1,12 @@
-import Cluster
-import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
+import Membership
 import Service
 import TestSupport
 import Testing
 
+@testable import Joining
 @testable import Member
-@testable import MemberStart
 
 @Suite struct JoinDecisionTests {
     private static let flags = "a=http://10.0.0.1:2380,b=http://10.0.0.2:2380,c=http://10.0.0.3:2380"

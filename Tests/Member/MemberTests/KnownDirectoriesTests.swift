@@ -1,11 +1,11 @@
-import Cluster
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
+import Membership
 import TestSupport
 import Testing
 
+@testable import Joining
 @testable import Member
-@testable import MemberStart
 
 /// etcd issue 12227: members that lost their data directories and are started as before must not found their cluster again.
 @Suite struct KnownDirectoriesTests {

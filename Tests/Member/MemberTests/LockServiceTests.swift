@@ -1,13 +1,13 @@
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import EtcdWire
 import StateMachine
 import TestSupport
 import Testing
 
 @testable import Member
-@testable import MemberStart
 @testable import Replica
 
 /// The Lock service on a client loop whose replica is the test.

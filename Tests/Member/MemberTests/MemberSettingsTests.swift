@@ -1,14 +1,16 @@
 import CommandLine
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import MemberFlags
 import Replica
 import TestSupport
 import Testing
 
+@testable import Joining
 @testable import Member
-@testable import MemberStart
+@testable import MemberData
 
 /// What the flags mean to the parts of a member, at its start and when they change.
 @Suite struct MemberSettingsTests {

@@ -3,7 +3,6 @@ import Replica
 import Testing
 
 @testable import Member
-@testable import MemberStart
 
 @Suite struct OpenBatchTests {
     @Test func `after a large batch, a large buffer is allocated only when the next request arrives`() {

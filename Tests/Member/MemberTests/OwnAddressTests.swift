@@ -1,13 +1,13 @@
 import CEtcdSystem
-import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import MemberFlags
 import TestSupport
 import Testing
 
+@testable import Joining
 @testable import Member
-@testable import MemberStart
 
 /// The feature gate SetMemberLocalAddr.
 @Suite struct OwnAddressTests {

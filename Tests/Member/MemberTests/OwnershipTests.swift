@@ -1,13 +1,12 @@
 import DataFiles
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import Storage
 import TestSupport
 import Testing
 
 @testable import Member
-@testable import MemberStart
 
 /// Each test plants a call from the wrong thread in a child process, and expects the assertion of that entry point to stop the process.
 @Suite struct OwnershipTests {

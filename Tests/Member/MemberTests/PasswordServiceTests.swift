@@ -1,11 +1,10 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Replica
 import TestSupport
 import Testing
 
 @testable import Member
-@testable import MemberStart
 
 @Suite struct PasswordServiceTests {
     private let replica = ReplicaInbox()

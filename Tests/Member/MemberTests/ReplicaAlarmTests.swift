@@ -1,9 +1,8 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Testing
 
 @testable import Member
-@testable import MemberStart
 
 /// A turn is due at an instant that other threads move.
 @Suite struct ReplicaAlarmTests {

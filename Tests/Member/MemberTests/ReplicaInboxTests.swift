@@ -1,12 +1,11 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Raft
 import Replica
 import Synchronization
 import Testing
 
 @testable import Member
-@testable import MemberStart
 
 @Suite struct ReplicaInboxTests {
     private func input(_ kind: MessageKind) -> ReplicaInput { .input(.peer([Message(kind, to: MemberID(1), index: LogIndex(1))])) }

@@ -1,16 +1,14 @@
-import Cluster
-import CommandLine
-import Discovery
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 import MemberFlags
+import Membership
 import Service
 import TestSupport
 import Testing
 
+@testable import Joining
 @testable import Member
-@testable import MemberStart
 
 /// A cluster that changes its members as it is asked to.
 private final class RunningMembers: MembershipCalls {

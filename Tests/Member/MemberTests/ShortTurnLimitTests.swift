@@ -3,7 +3,6 @@ import Replica
 import Testing
 
 @testable import Member
-@testable import MemberStart
 
 @Suite struct ShortTurnLimitTests {
     private let start = Instant(nanoseconds: 5_000_000_000)

@@ -1,13 +1,11 @@
-import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import MemberFlags
 import Service
 import TestSupport
 import Testing
 
 @testable import Member
-@testable import MemberStart
 
 @Suite struct SignedTokensTests {
     @Test func `a token is valid until the key that signed it is replaced`() throws {

@@ -1,12 +1,11 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Replica
 import Storage
 import TestSupport
 import Testing
 
 @testable import Member
-@testable import MemberStart
 
 @Suite struct SnapshotBuildTests {
     /// It held up the leader's database for as long as its client read, and this member applied nothing meanwhile.

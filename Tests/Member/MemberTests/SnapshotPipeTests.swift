@@ -1,11 +1,10 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Peer
 import TestSupport
 import Testing
 
 @testable import Member
-@testable import MemberStart
 
 @Suite struct SnapshotPipeTests {
     private static let pieceBytes = 256 << 10

@@ -1,12 +1,11 @@
-import Cluster
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
+import Membership
 import Raft
 import Replica
 import Testing
 
 @testable import Member
-@testable import MemberStart
 
 /// What an operator has to be told was in no log: elections, alarms, changes of the membership.
 @Suite struct StatusNewsTests {

@@ -1,12 +1,11 @@
-import Cluster
 import EtcdBase
 import EtcdWire
+import Membership
 import Raft
 import Replica
 import Testing
 
 @testable import Member
-@testable import MemberStart
 
 @Suite struct TimelineTests {
     private func slow(_ milliseconds: Int64, _ detail: String) -> TimelineEvent {

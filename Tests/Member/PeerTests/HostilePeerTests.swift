@@ -1,6 +1,7 @@
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import Peer
 import Raft
 import Replica

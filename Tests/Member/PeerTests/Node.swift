@@ -1,8 +1,10 @@
 import CEtcdSystem
-import Cluster
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
+import Histories
+import Membership
 import Peer
 import Raft
 import Replica

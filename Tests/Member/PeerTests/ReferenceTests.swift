@@ -1,7 +1,8 @@
 import CEtcdSystem
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import Foundation
 import Peer
 import Raft

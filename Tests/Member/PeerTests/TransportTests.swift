@@ -1,7 +1,8 @@
 import CEtcdSystem
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import Peer
 import Raft
 import Replica

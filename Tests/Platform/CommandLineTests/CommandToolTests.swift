@@ -3,7 +3,7 @@ import Synchronization
 import Testing
 
 @testable import CommandLine
-@testable import TextIO
+@testable import TextFormats
 
 /// The output of a tool.
 private final class Printed: Sendable {

@@ -1,5 +1,5 @@
-import CommandLine
 import Testing
+import TextFormats
 
 @Suite struct GoTextTests {
     @Test(arguments: [

@@ -1,5 +1,5 @@
-import CommandLine
 import Testing
+import TextFormats
 
 @Suite struct NearMissTests {
     private let keys = ["/app/color", "/app/db/host", "/registry/pods/a", "zone"].map { Array($0.utf8) }

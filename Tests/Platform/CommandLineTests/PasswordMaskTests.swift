@@ -1,5 +1,5 @@
-import EtcdPlatform
 import CommandLine
+import EtcdSystem
 import Testing
 
 @Suite struct PasswordMaskTests {

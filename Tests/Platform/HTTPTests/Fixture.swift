@@ -1,7 +1,7 @@
 import CEtcdSystem
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import TestSupport
 import Testing
 

@@ -1,6 +1,6 @@
 import CEtcdNGHTTP2
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Testing
 
 @testable import EtcdHTTP

@@ -1,7 +1,8 @@
 import CEtcdSystem
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import Testing
 
 /// The HTTP/1.1 client against our own server, and against servers that misbehave.

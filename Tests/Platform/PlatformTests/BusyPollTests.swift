@@ -2,8 +2,7 @@ import CEtcdSystem
 import EtcdBase
 import Testing
 
-@testable import EtcdPlatform
-@testable import EtcdPlatformCore
+@testable import EtcdSystem
 
 @Suite struct BusyPollTests {
     private static let time = Interval.microseconds(100)

@@ -1,6 +1,6 @@
 import CEtcdSystem
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import TestSupport
 import Testing
 

@@ -2,8 +2,7 @@ import EtcdBase
 import TestSupport
 import Testing
 
-@testable import EtcdPlatform
-@testable import EtcdPlatformCore
+@testable import EtcdSystem
 
 @Suite struct CertificateTests {
     /// With two common names, and hosts of every kind: `openssl req -x509 -subj "/O=etcd/CN=first/CN=żółw" -addext "subjectAltName=…"`.

@@ -1,7 +1,6 @@
 import Testing
 
-@testable import EtcdPlatform
-@testable import EtcdPlatformCore
+@testable import EtcdSystem
 
 struct ContainerVolumesTests {
     private let volumes = ContainerVolumes(

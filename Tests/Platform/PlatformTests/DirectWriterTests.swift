@@ -2,8 +2,7 @@ import EtcdBase
 import TestSupport
 import Testing
 
-@testable import EtcdPlatform
-@testable import EtcdPlatformCore
+@testable import EtcdSystem
 
 @Suite struct DirectWriterTests {
     private static let block = DirectWriter.blockBytes

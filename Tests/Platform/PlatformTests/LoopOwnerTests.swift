@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Testing
 
 /// A running loop belongs to the thread that has its turn.

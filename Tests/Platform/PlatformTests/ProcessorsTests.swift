@@ -1,7 +1,6 @@
 import Testing
 
-@testable import EtcdPlatform
-@testable import EtcdPlatformCore
+@testable import EtcdSystem
 
 @Suite struct ProcessorsTests {
     @Test func `processors are counted by the mask and the control group's share`() {

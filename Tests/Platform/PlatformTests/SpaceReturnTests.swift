@@ -3,8 +3,7 @@ import Glibc
 import TestSupport
 import Testing
 
-@testable import EtcdPlatform
-@testable import EtcdPlatformCore
+@testable import EtcdSystem
 
 @Suite struct SpaceReturnTests {
     @Test func `the space of a removed file is returned in steps, unless somebody has it open`() throws {

@@ -1,7 +1,6 @@
 import Testing
 
-@testable import EtcdPlatform
-@testable import EtcdPlatformCore
+@testable import EtcdSystem
 
 @Suite struct SpareTimeBackoffTests {
     /// How many of 10,000 pieces of work the loop does itself, if one in `period` keeps somebody waiting.

@@ -2,8 +2,8 @@ import EtcdBase
 import TestSupport
 import Testing
 
-@testable import EtcdPlatform
-@testable import EtcdPlatformCore
+@testable import EtcdNetwork
+@testable import EtcdSystem
 
 @Suite struct TLSCredentialsTests {
     let certificates: TestCertificates

@@ -2,8 +2,8 @@ import CEtcdSystem
 import EtcdBase
 import TestSupport
 
-@testable import EtcdPlatform
-@testable import EtcdPlatformCore
+@testable import EtcdNetwork
+@testable import EtcdSystem
 
 /// One end of a connection with TLS: sends what it is given and keeps what it receives.
 final class TLSEnd: EventHandler {

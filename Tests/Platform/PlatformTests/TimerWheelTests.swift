@@ -1,8 +1,7 @@
 import EtcdBase
 import Testing
 
-@testable import EtcdPlatform
-@testable import EtcdPlatformCore
+@testable import EtcdSystem
 
 private final class Recorder: TimerHandler {
     var fired: [UInt64] = []

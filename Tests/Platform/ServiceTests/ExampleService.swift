@@ -1,6 +1,7 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import Service
 
 /// A whole service, to begin a new one with (CONTRIBUTING §4). Its `main.swift` would call `Signals.block()`, and exit with `tool.run(arguments)`.

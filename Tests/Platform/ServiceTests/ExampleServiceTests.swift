@@ -1,6 +1,7 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import Glibc
 import Service
 import TestSupport

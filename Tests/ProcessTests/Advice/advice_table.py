@@ -15,12 +15,14 @@ SHARED = r"Advice\.replaceMember|Self\.advice\b|\badvice\.\w+|\.advice\(|\\\(res
 OF_A_START = rf"{COMMAND}|--[a-z][a-z-]+|{SHARED}"
 OF_DOCTOR = rf"{COMMAND}|Finding\(.*commands: "
 SOURCES = {
-    "Member/MemberStart/*.swift": OF_A_START,
+    "Member/Joining/[PW]*/*.swift": OF_A_START,
+    "Member/MemberData/*.swift": OF_A_START,
+    "Member/Member/Settings/*.swift": OF_A_START,
     "Member/Member/EtcdProgram.swift": OF_A_START,
     "Member/DataFiles/*.swift": OF_A_START,
     "Core/EtcdBase/Advice.swift": OF_A_START,
     "Core/Storage/WAL/WALError.swift": OF_A_START,
-    "Core/Cluster/Membership/FoundingCheck.swift": OF_A_START,
+    "Core/Membership/Identity/FoundingCheck.swift": OF_A_START,
     "Core/Replica/State/Replica+Recovery.swift": OF_A_START,
     "Core/StateMachine/Recovery/FoundLog*.swift": OF_A_START,
     "Core/Replica/Database/LostDatabaseReminder.swift": OF_A_START,

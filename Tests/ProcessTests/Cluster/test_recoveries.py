@@ -229,7 +229,7 @@ def test_fenced_members_serve_again_by_the_advice_when_the_recovery_is_given_up(
 
 
 def test_the_design_notes_have_the_rules_of_the_code():
-    source = (paths.ROOT / "Sources/Core/Cluster/History/HistoryRule.swift").read_text()
+    source = (paths.ROOT / "Sources/Core/Histories/Rules/HistoryRule.swift").read_text()
     rules = re.findall(r'^    case \w+ = "(.*)"', source, re.M)
     notes = (paths.ROOT / "docs/develop/design.md").read_text()
     assert len(rules) > 10

@@ -15,9 +15,9 @@ FIXTURES = paths.ROOT / "Tests/Fixtures"
 ADVICE = "CONTRIBUTING.md says what to do, under \"A stored format\""
 # A call may get a file's name in a way that the search for names misses. Check that each new call's file has a fixture before you count it here.
 CALLS_THAT_CREATE_FILES = {
-    "Archives": 1, "BackupService": 12, "Confd": 5, "DataFiles": 33, "DiscoveryService": 1, "EtcdctlCommands": 12, "EtcdPlatform": 6,
-    "EtcdPlatformCore": 10, "EtcdutlCommands": 7, "Member": 3, "MemberFlags": 2, "MemberStart": 14, "Metad": 1, "Offline": 7, "Peer": 1, "Pods": 10,
-    "ProxySetup": 3, "Restoration": 30,
+    "Archives": 1, "BackupService": 12, "Confd": 5, "DataFiles": 33, "DiscoveryService": 1, "EtcdctlCommands": 12, "EtcdNetwork": 4, "EtcdSystem": 12,
+    "EtcdutlCommands": 7, "Joining": 1, "Member": 3, "MemberData": 13, "MemberFlags": 2, "Metad": 1, "Offline": 7, "Peer": 1, "Pods": 10, "Proxy": 3,
+    "Restoration": 30,
 }
 
 with (FIXTURES / "without-fixture.tsv").open() as table:

@@ -35,7 +35,7 @@ def test_the_help_of_a_target_shows_only_its_own_variables():
 
 
 @pytest.mark.parametrize(("name", "target"), [
-    ("Raft", "RaftTests"), ("EtcdPlatform", "PlatformTests"), ("Etcd", "EtcdTests"), ("EtcdClientCore", "ClientTests"), ("TOML", "FormatTests"),
+    ("Raft", "RaftTests"), ("EtcdSystem", "PlatformTests"), ("Etcd", "EtcdTests"), ("EtcdClientCore", "ClientTests"), ("TOML", "FormatTests"),
     ("ProjectTests", "ProjectTests"),
 ])
 def test_a_module_selects_its_test_target(name, target):
@@ -58,7 +58,7 @@ def test_the_build_of_one_test_target_has_only_what_it_imports(tmp_path):
     done = run("swift", "package", "--scratch-path", tmp_path, "dump-package", ETCD_ONLY_TEST_TARGET="LeaseTests")
     assert done.returncode == 0, done.stderr
     targets = {target["name"] for target in json.loads(done.stdout)["targets"] if target["type"] != "system"}
-    assert targets == {"LeaseTests", "Lease", "Storage", "EtcdWire", "EtcdWireAdmin", "EtcdWireCore", "EtcdBase"}
+    assert targets == {"LeaseTests", "Lease", "EtcdWire", "EtcdWireAdmin", "EtcdWireCore", "EtcdBase"}
 
 
 def test_scripts_and_tests_read_the_same_releases():

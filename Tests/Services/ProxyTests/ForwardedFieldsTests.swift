@@ -1,7 +1,6 @@
 import Testing
 
 @testable import Proxy
-@testable import ProxySetup
 
 @Suite struct ForwardedFieldsTests {
     private func names(_ fields: [(name: String, value: String)]) -> [String] { fields.map(\.name) }

@@ -3,7 +3,6 @@ import EtcdWire
 import Testing
 
 @testable import Proxy
-@testable import ProxySetup
 
 @Suite struct ListedMembersTests {
     private func endpoints(voters: [[String]], learners: [[String]] = [], given: [String], isTLSDefault: Bool = false) -> [String] {

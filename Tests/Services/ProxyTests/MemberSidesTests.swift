@@ -3,7 +3,6 @@ import EtcdWire
 import Testing
 
 @testable import Proxy
-@testable import ProxySetup
 
 @Suite struct MemberSidesTests {
     let a = Endpoint("a:1")

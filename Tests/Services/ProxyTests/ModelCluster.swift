@@ -2,7 +2,6 @@ import EtcdBase
 import EtcdWire
 
 @testable import Proxy
-@testable import ProxySetup
 
 typealias WatchRequest = Etcdserverpb.WatchRequest
 typealias WatchResponse = Etcdserverpb.WatchResponse

@@ -4,7 +4,6 @@ import EtcdWire
 import Testing
 
 @testable import Proxy
-@testable import ProxySetup
 
 /// `SharedWatches` between model clients and a model cluster. Nothing moves by itself: each message arrives when the test says so.
 struct ModelProxy: ~Copyable {

@@ -3,7 +3,6 @@ import EtcdWire
 import Testing
 
 @testable import Proxy
-@testable import ProxySetup
 
 /// A client with one Watch stream, which checks every response against the cluster's history: ordered, unique, reliable, atomic, bookmarkable, with the
 /// right previous values, and "now" means now.

@@ -3,7 +3,6 @@ import EtcdWire
 import Testing
 
 @testable import Proxy
-@testable import ProxySetup
 
 @Suite struct NamespaceTests {
     private let namespace = Namespace("app/")

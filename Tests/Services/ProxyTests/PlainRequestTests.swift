@@ -1,13 +1,13 @@
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import Gateway
 import TestSupport
 import Testing
 
 @testable import Proxy
-@testable import ProxySetup
 
 /// Plain requests of a client on a socket pair, through the proxy's pages, to a member that the test plays.
 @Suite struct PlainRequestTests {

@@ -3,7 +3,6 @@ import EtcdWire
 import Testing
 
 @testable import Proxy
-@testable import ProxySetup
 
 @Suite struct ProxyRecordTests {
     @Test func `a record has the text that etcd's grpc-proxy writes`() throws {

@@ -1,9 +1,8 @@
-import EtcdPlatform
+import EtcdSystem
 import Testing
 
 @testable import CommandLine
 @testable import Proxy
-@testable import ProxySetup
 
 @Suite struct ProxySettingsTests {
     private func settings(_ given: [String: String]) throws(UsageError) -> ProxySettings {

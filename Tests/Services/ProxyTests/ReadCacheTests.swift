@@ -2,7 +2,6 @@ import EtcdBase
 import Testing
 
 @testable import Proxy
-@testable import ProxySetup
 
 @Suite struct ReadCacheTests {
     private func key(_ text: String, caller: UInt64 = 1) -> ReadKey { ReadKey(caller: caller, request: Bytes(text)) }

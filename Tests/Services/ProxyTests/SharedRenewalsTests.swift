@@ -2,7 +2,6 @@ import EtcdBase
 import Testing
 
 @testable import Proxy
-@testable import ProxySetup
 
 @Suite struct SharedRenewalsTests {
     private func at(_ milliseconds: Int64) -> Instant { Instant(nanoseconds: 0) + .milliseconds(milliseconds) }

@@ -4,7 +4,6 @@ import EtcdWire
 import Testing
 
 @testable import Proxy
-@testable import ProxySetup
 
 /// Random clients, writers, compactions and failures against `SharedWatches`. A seed always gives the same run.
 @Suite struct SharedWatchesModelTests {

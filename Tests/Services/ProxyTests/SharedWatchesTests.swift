@@ -3,7 +3,6 @@ import EtcdWire
 import Testing
 
 @testable import Proxy
-@testable import ProxySetup
 
 /// The rules of shared watches, one by one. `SharedWatchesModelTests` checks them together.
 @Suite struct SharedWatchesTests {

@@ -1,8 +1,8 @@
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import Testing
 
 @testable import Proxy
-@testable import ProxySetup
 
 @Suite struct TunnelTargetsTests {
     private func record(_ name: String, priority: UInt16 = 0, weight: UInt16 = 0) -> ServiceRecord {

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Glibc
 
 /// Bugs that usually crash nothing. `.ci/addresses.sh` and `.ci/races.sh` check that their sanitizers report them.

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// Replaces a text wherever a file has it, in place: as if the disk returned something else than was written, also to those who have the
 /// file open. Requires texts of the same length.

@@ -1,6 +1,6 @@
 import CEtcdSystem
+import EtcdSystem
 import Glibc
-import EtcdPlatform
 
 /// Copies of this process's open descriptors of one file, as a child process has them until it executes its program.
 package final class DescriptorCopies {

@@ -1,5 +1,5 @@
 import CEtcdSystem
-import EtcdPlatform
+import EtcdSystem
 
 /// A stream layer without any secrets that behaves as awkwardly as TLS may: it begins with a handshake inside the first read, has to
 /// write before it can go on reading, takes everything out of the socket at once and gives it out in small pieces.

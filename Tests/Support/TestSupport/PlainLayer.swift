@@ -1,4 +1,4 @@
-import EtcdPlatform
+import EtcdSystem
 
 /// Passes bytes on as they are, as TLS would without its work. `userName` is that of the client's certificate.
 package final class PlainLayer: ByteStreamLayer {

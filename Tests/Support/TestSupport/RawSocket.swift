@@ -1,5 +1,6 @@
 import CEtcdSystem
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 
 /// One end of a connection that the test controls directly: raw bytes out, raw bytes in.
 package final class RawSocket {

@@ -1,4 +1,4 @@
-import EtcdPlatform
+import EtcdSystem
 
 extension Logger {
     /// A logger without outputs.

@@ -1,6 +1,6 @@
 import CEtcdSystem
+import EtcdSystem
 import Glibc
-import EtcdPlatform
 
 /// A new directory for one test, removed with this object.
 package final class TemporaryDirectory {

@@ -5,7 +5,7 @@ import Exports
 import Testing
 
 @testable import EtcdctlCommands
-@testable import EtcdctlCore
+@testable import KeyTools
 
 @Suite struct ImportTests {
     private func read(_ text: String) throws(ExitError) -> ExportFile {

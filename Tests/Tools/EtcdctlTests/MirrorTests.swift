@@ -4,7 +4,7 @@ import EtcdWire
 import Testing
 
 @testable import EtcdctlCommands
-@testable import EtcdctlCore
+@testable import KeyTools
 
 @Suite struct MirrorTests {
     private func put(_ key: String, bytes: Int = 1) -> MirrorBatch.Change {

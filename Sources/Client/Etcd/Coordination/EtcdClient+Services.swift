@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 extension EtcdClient {
     /// Lists an instance of a service while `body` runs. If the process dies, the entry ends after `timeToLive`.

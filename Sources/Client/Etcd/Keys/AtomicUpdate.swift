@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// The reads and writes of one attempt of ``EtcdClient/atomically(_:)``.
 public struct AtomicUpdate: Sendable {

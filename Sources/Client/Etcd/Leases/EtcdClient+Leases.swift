@@ -1,6 +1,6 @@
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 
 /// A lease as it was granted or renewed.

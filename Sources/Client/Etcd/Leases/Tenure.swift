@@ -1,6 +1,6 @@
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
+import EtcdSystem
 import Synchronization
 
 /// The time for which a task can count on a lease. It cancels that task at its end, and never begins again.

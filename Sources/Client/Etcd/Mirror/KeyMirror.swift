@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// A copy of a range of keys in memory. It is always the cluster's state at one revision, and shows no half of a transaction.
 ///

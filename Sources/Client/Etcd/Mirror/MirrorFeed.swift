@@ -1,7 +1,7 @@
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import Synchronization
 
 /// The loop's side of a `KeyMirror`: applies what a `RangeMirror` reports to a snapshot, and wakes the tasks that wait for it.

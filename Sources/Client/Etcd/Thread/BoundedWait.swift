@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// Calls a function once: when it is told to, at a deadline, or when the loop has stopped. Loop's thread.
 final class BoundedWait: TimerHandler {

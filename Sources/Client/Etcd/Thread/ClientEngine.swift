@@ -1,7 +1,7 @@
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import Synchronization
 
 /// What a client has on its event loop: the channels, the stream of watches, and all that is under way.

@@ -1,7 +1,7 @@
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import Synchronization
 
 /// Lets the two threads call the application's log function one at a time.

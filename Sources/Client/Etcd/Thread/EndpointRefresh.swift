@@ -1,7 +1,8 @@
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import EtcdWire
 
 /// Keeps a channel's endpoints up to date, from DNS records or the cluster's member list.

@@ -1,4 +1,4 @@
-import EtcdPlatform
+import EtcdSystem
 import Synchronization
 
 /// Work for a client's loop, from any thread. What it has accepted is carried out.

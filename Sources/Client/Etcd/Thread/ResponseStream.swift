@@ -1,7 +1,7 @@
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 
 /// The messages that answer one request, handed to a task one at a time. The server sends no more than a flow control window ahead.

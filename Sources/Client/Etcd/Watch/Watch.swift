@@ -1,5 +1,5 @@
 import EtcdClientCore
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 import Synchronization
 

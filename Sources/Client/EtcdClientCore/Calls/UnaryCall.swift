@@ -1,6 +1,6 @@
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 
 /// One request and its answer, over as many attempts as it takes and is safe.

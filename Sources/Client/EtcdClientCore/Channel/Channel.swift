@@ -1,6 +1,6 @@
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 
 /// The way to a cluster: one link for each endpoint. Calls of any method go to the reachable members in turn, and wait while there

@@ -1,6 +1,7 @@
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import EtcdWire
 
 /// Keeps a connection to one endpoint.

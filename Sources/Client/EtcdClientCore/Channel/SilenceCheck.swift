@@ -1,6 +1,6 @@
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 
 /// How long a member may say nothing. A frozen one is left after `quiet` and `answer` together. A slow link adds its allowance.
 package struct SilenceLimits: Sendable {

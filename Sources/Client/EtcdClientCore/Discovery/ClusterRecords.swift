@@ -1,5 +1,6 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 
 /// The DNS records by which a domain lists the members of a cluster: one set for members with TLS and one for those without.
 ///

@@ -1,6 +1,7 @@
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import EtcdWire
 
 /// A client of the v2 API over HTTP/1.1, one request at a time: for `etcdctl`, and for members that find each other through a token.

@@ -1,6 +1,6 @@
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 
 /// A lease that is kept alive: renewed when a third of its time has passed, over whichever member answers, until it is cancelled or

@@ -1,6 +1,6 @@
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 
 /// Keeps one lease alive: asks again when a third of its time to live has passed, over whichever member answers.

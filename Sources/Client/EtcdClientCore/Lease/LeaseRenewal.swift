@@ -1,6 +1,6 @@
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 
 /// Renews one lease until it is stopped. Its owner decides when the lease counts as lost.

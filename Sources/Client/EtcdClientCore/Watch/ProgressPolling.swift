@@ -1,6 +1,6 @@
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 
 /// Requests the progress of one Watch stream every second, so that its quiet watches can resume after a compaction of other keys' history. Runs on the

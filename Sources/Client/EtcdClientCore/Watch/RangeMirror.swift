@@ -1,6 +1,6 @@
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 
 /// Follows a range of keys, so that its owner can keep a copy that is always the cluster's state at one revision.

@@ -1,8 +1,8 @@
-import Cluster
 import EtcdBase
 import EtcdWire
 import Lease
 import MVCC
+import Membership
 import Raft
 import Safeguards
 import StateMachine

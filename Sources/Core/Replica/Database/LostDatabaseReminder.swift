@@ -1,5 +1,5 @@
-import Cluster
 import EtcdBase
+import Membership
 import Raft
 
 /// Tells the operator from time to time that this member waits for a database, and how to go on if none comes.

@@ -1,6 +1,6 @@
-import Cluster
 import EtcdBase
 import EtcdWire
+import Membership
 import Raft
 
 /// Decides when a leader uses a spare (`SpareRule`), and when it hands over for a priority or a slow disk (`LeaderChoice`). The members tell their

@@ -1,7 +1,7 @@
 import Auth
-import Cluster
 import EtcdBase
 import EtcdWire
+import Membership
 import Raft
 import StateMachine
 

@@ -1,5 +1,4 @@
 import Auth
-import Cluster
 import EtcdBase
 import EtcdWire
 import Lease

@@ -1,9 +1,9 @@
 import Auth
-import Cluster
 import EtcdBase
 import EtcdWire
 import Lease
 import MVCC
+import Membership
 import StateMachine
 
 /// The queries that read no keys.

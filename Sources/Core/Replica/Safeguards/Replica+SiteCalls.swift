@@ -1,8 +1,9 @@
 import Auth
-import Cluster
 import EtcdBase
 import EtcdWire
+import Histories
 import MVCC
+import Membership
 import Raft
 import Safeguards
 import StateMachine

@@ -1,7 +1,7 @@
-import Cluster
 import EtcdBase
 import EtcdWire
 import MVCC
+import Membership
 import Raft
 import Safeguards
 import StateMachine

@@ -1,6 +1,6 @@
-import Cluster
 import EtcdBase
 import EtcdWire
+import Histories
 import Lease
 import MVCC
 import Raft

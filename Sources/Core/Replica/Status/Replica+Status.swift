@@ -1,7 +1,8 @@
-import Cluster
 import EtcdBase
 import EtcdWire
+import Histories
 import MVCC
+import Membership
 import Raft
 import Safeguards
 import StateMachine

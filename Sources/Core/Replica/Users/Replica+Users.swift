@@ -1,7 +1,7 @@
 import Auth
-import Cluster
 import EtcdBase
 import EtcdWire
+import Histories
 import Lease
 import MVCC
 import Raft

@@ -1,8 +1,8 @@
 import Auth
-import Cluster
 import EtcdBase
 import EtcdWire
 import MVCC
+import Membership
 import Raft
 import Safeguards
 import StateMachine

@@ -1,6 +1,6 @@
-import Cluster
 import EtcdBase
 import MVCC
+import Membership
 import Raft
 
 /// Compares this member's data with that of the others. There is one comparison at a time:

@@ -1,6 +1,6 @@
-import Cluster
 import EtcdBase
 import EtcdWire
+import Histories
 
 /// The fields of the stored `Sitepb.Memory` that only `HistoryWatch` changes.
 package struct HistoryRecord: Equatable {

@@ -1,6 +1,6 @@
-import Cluster
 import EtcdBase
 import EtcdWire
+import Histories
 import StateMachine
 
 /// Whether an operator may keep a member's data against other histories (`etcdctl cluster keep`).

@@ -1,5 +1,5 @@
-import Cluster
 import EtcdBase
+import Membership
 
 /// Whether upstream etcd would start on this member's directory and take writes. The status, `doctor` and the alerts all show this.
 package enum RollbackOutlook {

@@ -1,6 +1,7 @@
-import Cluster
 import EtcdBase
 import EtcdWire
+import Histories
+import Membership
 
 /// What `HistoryWatch` needs to know about the stored fence.
 package struct FenceState {

@@ -1,6 +1,7 @@
-import Cluster
 import EtcdBase
 import EtcdWire
+import Histories
+import Membership
 import Raft
 
 /// How the news of a takeover spreads, and how a member is shut out.

@@ -1,7 +1,8 @@
-import Cluster
 import EtcdBase
 import EtcdWire
+import Histories
 import MVCC
+import Membership
 import StateMachine
 
 /// The way back for a member that is shut out.

@@ -1,6 +1,6 @@
-import Cluster
 import EtcdBase
 import EtcdWire
+import Histories
 import Raft
 
 /// What a leader does for its standby (ARCHITECTURE §5.5).

@@ -1,6 +1,6 @@
-import Cluster
 import EtcdBase
 import EtcdWire
+import Membership
 import StateMachine
 
 /// A member asks all others for their state when it starts, and before a call changes something.

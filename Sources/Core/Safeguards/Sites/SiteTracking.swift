@@ -1,6 +1,7 @@
-import Cluster
 import EtcdBase
 import EtcdWire
+import Histories
+import Membership
 import Raft
 
 /// Decides whom a member trusts after a takeover, how it takes part in one, and whether it is fenced. Owned by the replica's thread.

@@ -1,6 +1,6 @@
-import Cluster
 import EtcdBase
 import EtcdWire
+import Membership
 import StateMachine
 
 /// The AlarmRequests that this member proposes by itself. Replica's thread.

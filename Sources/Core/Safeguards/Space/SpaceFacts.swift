@@ -1,6 +1,6 @@
-import Cluster
 import EtcdBase
 import MVCC
+import Membership
 import StateMachine
 import Storage
 

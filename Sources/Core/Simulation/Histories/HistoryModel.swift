@@ -1,7 +1,7 @@
-import Cluster
 import EtcdBase
 import EtcdWire
 import Exploration
+import Histories
 
 /// Explores `HistoryRule` in every order of an operator's steps. The rules get the facts that the transport would give them, and the checks
 /// know what has really happened.

@@ -1,5 +1,5 @@
-import Cluster
 import EtcdBase
+import Histories
 
 /// The invariants of `HistoryModel`. They use what has really happened, which the members cannot see.
 extension ModelMachines {

@@ -1,6 +1,6 @@
-import Cluster
 import EtcdBase
 import EtcdWire
+import Histories
 
 /// In place of the transport: every running member dials the addresses of its members, and both sides get what the headers would tell them.
 extension ModelMachines {

@@ -1,6 +1,6 @@
-import Cluster
 import EtcdBase
 import EtcdWire
+import Histories
 
 /// `etcdctl cluster keep` in `HistoryModel`, and what it must achieve.
 extension ModelMachines {

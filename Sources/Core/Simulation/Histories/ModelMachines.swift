@@ -1,6 +1,6 @@
-import Cluster
 import EtcdBase
 import EtcdWire
+import Histories
 
 /// The machines of `HistoryModel`, each with a fixed address, and what an operator's steps do to their disks.
 ///

@@ -1,5 +1,6 @@
-import Cluster
 import EtcdBase
+import Histories
+import Membership
 import Raft
 import Replica
 import Storage

@@ -1,5 +1,5 @@
-import Cluster
 import EtcdBase
+import Membership
 import Replica
 
 /// What members notice when another one ends, and what must hold while spares take the places of voters.

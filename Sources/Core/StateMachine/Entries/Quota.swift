@@ -1,4 +1,3 @@
-import Cluster
 import EtcdBase
 import EtcdWire
 import Lease

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Glibc
 
 /// A private X25519 key of `age`. No message shows anything of the text that it comes from.

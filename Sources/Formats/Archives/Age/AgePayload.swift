@@ -1,4 +1,4 @@
-import EtcdPlatform
+import EtcdSystem
 
 /// What follows the header in a file of `age` (c2sp.org/age, "Payload"): a nonce, and chunks that are encrypted one by one. Each chunk's tag covers
 /// its number and whether it is the last, so that none can be moved or cut off. No byte is handed on before its tag is checked.

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// A public X25519 key of `age`, to which files are encrypted.
 package struct AgeRecipient: Hashable, Sendable, CustomStringConvertible {

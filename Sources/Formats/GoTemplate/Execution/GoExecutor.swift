@@ -1,4 +1,4 @@
-import CommandLine
+import TextFormats
 
 /// Runs templates, and holds them to `TemplateLimits`. A function may run another program on the same executor, which then counts
 /// against the same limits. It belongs to one thread, and is not used again after an error. Pipelines are in `GoExecutor+Pipeline.swift`.

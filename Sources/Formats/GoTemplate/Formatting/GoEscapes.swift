@@ -1,4 +1,4 @@
-import CommandLine
+import TextFormats
 
 /// The ways in which Go makes a string safe for another language.
 package enum GoEscapes {

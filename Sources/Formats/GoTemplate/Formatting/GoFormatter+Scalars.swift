@@ -1,4 +1,4 @@
-import CommandLine
+import TextFormats
 
 /// Each function returns false, and prints nothing, if the verb does not suit the type.
 extension GoFormatter {

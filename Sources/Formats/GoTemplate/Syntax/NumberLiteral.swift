@@ -1,4 +1,4 @@
-import CommandLine
+import TextFormats
 
 /// A numeric constant in Go's syntax. Like Go's, it takes its type from the place where it is used.
 struct NumberLiteral {

@@ -1,4 +1,4 @@
-import CommandLine
+import TextFormats
 
 struct TemplateToken {
     enum Kind {

@@ -1,4 +1,4 @@
-import CommandLine
+import TextFormats
 
 /// Builds the syntax tree of a file and of the templates that it defines. Pipelines are in `TemplateParser+Pipeline.swift`.
 struct TemplateParser {

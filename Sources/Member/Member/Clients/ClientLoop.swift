@@ -1,7 +1,7 @@
 import Console
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 import Gateway
 import MemberPages

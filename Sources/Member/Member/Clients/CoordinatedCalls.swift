@@ -1,7 +1,7 @@
 import EtcdBase
 import EtcdCoordination
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 import Replica
 

@@ -1,8 +1,8 @@
-import Cluster
 import CommandLine
 import Console
 import EtcdBase
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import EtcdWire
 import MemberFlags
 import Raft

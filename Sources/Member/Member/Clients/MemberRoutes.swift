@@ -1,6 +1,7 @@
 import Console
 import EtcdBase
 import EtcdWire
+import Joining
 import MemberPages
 import Service
 

@@ -1,7 +1,7 @@
-import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Replica
+import TextFormats
 
 /// The log lines about one snapshot for a client, with etcd's first words. The second is written when the transfer is let go of, however it has ended.
 final class SnapshotLog {

@@ -1,6 +1,6 @@
 import DataFiles
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// What the log's and the database's thread measure (metrics.tsv, `etcd_disk_…`, `etcd_snap_…`).
 final class DiskMetrics: Sendable {

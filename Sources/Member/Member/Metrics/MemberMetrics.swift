@@ -1,12 +1,13 @@
-import Cluster
 import CommandLine
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
+import Joining
 import MVCC
 import MemberFlags
 import MemberPages
+import Membership
 import Raft
 import Replica
 import Service

@@ -1,4 +1,4 @@
-import EtcdPlatform
+import EtcdSystem
 import MVCC
 import Replica
 

@@ -1,8 +1,8 @@
-import Cluster
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 import MVCC
+import Membership
 import Replica
 import StateMachine
 import StoreV2

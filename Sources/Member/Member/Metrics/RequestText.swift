@@ -1,8 +1,8 @@
-import CommandLine
 import EtcdBase
 import EtcdWire
 import MVCC
 import Replica
+import TextFormats
 
 /// A request in a few words, for the log: keys, ranges and sizes, as etcd writes them. Never a value or a password.
 enum RequestText {

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Replica
 
 /// Takes the replica's ticks on the loop of the peers, which wakes for each heartbeat in any case. So an idle member has one thread to wake, not two.

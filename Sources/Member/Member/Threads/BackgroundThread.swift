@@ -1,11 +1,13 @@
-import Cluster
 import CommandLine
 import DataFiles
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
+import Joining
 import MVCC
+import MemberData
+import Membership
 import Raft
 import Replica
 import Safeguards

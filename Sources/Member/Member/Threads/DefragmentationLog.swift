@@ -1,8 +1,8 @@
-import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 import Storage
+import TextFormats
 
 /// The log lines about one defragmentation, with etcd's first words. A client that has stopped waiting finds there whether it was done.
 struct DefragmentationLog {

@@ -1,11 +1,10 @@
-import Cluster
-import CommandLine
 import DataFiles
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 import MVCC
+import MemberData
 import Raft
 import Replica
 import Storage

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Synchronization
 
 /// The way to the log, whose own thread makes all that has gathered durable with one sync.

@@ -1,6 +1,6 @@
 import Auth
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Replica
 import Service
 import Synchronization

@@ -1,12 +1,14 @@
-import Cluster
-import CommandLine
 import DataFiles
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import EtcdWire
+import Histories
+import Joining
 import MVCC
 import MemberPages
+import Membership
 import Peer
 import Raft
 import Replica

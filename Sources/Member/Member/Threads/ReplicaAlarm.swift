@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Synchronization
 
 /// When the replica's own thread has to take a turn though nothing is posted.

@@ -1,9 +1,8 @@
-import Cluster
 import CommandLine
 import DataFiles
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 import MVCC
 import Raft

@@ -1,7 +1,8 @@
 import DataFiles
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import MVCC
+import MemberData
 import Replica
 import Storage
 

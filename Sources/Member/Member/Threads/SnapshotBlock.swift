@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Synchronization
 
 /// Memory for a part of a snapshot that its reader will soon take. All snapshots of the process share a budget of such blocks.

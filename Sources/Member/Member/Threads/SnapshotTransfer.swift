@@ -1,8 +1,6 @@
-import Cluster
-import CommandLine
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 import MVCC
 import Peer

@@ -1,4 +1,4 @@
-import EtcdPlatform
+import EtcdSystem
 import Synchronization
 
 /// A lock that most threads only try. If it is taken, that costs neither thread a system call.

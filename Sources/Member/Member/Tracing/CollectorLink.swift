@@ -1,7 +1,7 @@
-import CommandLine
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import MemberFlags
 
 /// The connection to a collector of traces. It blocks the one thread that uses it, which has nothing else to do.

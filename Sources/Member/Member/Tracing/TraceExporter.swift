@@ -1,7 +1,6 @@
-import CommandLine
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import MemberFlags
 import Synchronization
 

@@ -1,6 +1,7 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 
 /// What `etcd-admin invite` prints and `etcd-admin join` reads: the members' addresses, the CA's certificate, and a certificate with its key.
 package struct Invitation: Sendable {

@@ -1,6 +1,6 @@
-import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 
 /// The CAs of a cluster that `etcd-admin init` has founded, with their keys. There are two during a rotation, and members trust both.
 ///

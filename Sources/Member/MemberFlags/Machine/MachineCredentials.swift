@@ -1,6 +1,7 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 
 /// The folder `credentials` in a data directory, which `etcd-admin init` or `join` has made (docs/reference/machines-details.md).
 ///

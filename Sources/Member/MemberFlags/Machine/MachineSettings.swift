@@ -1,6 +1,7 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
+import TextFormats
 
 /// What `etcd-admin init` or `join` has decided about the member of a machine. Its other settings follow from this.
 package struct MachineSettings: Sendable, Equatable {

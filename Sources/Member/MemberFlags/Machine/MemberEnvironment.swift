@@ -1,6 +1,6 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// The variables of the member on this machine, as a tool finds them: in its own environment, as in a container, or in the file of the systemd unit.
 package struct MemberEnvironment {

@@ -1,7 +1,8 @@
-import Cluster
 import EtcdBase
 import EtcdHTTP
 import EtcdWire
+import Histories
+import Membership
 
 /// The header fields by which members identify themselves, and the checks on them (formats.md §7.1).
 enum PeerHeaders {

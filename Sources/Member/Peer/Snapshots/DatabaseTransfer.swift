@@ -1,5 +1,5 @@
 import DataFiles
-import EtcdPlatform
+import EtcdSystem
 import Storage
 import Synchronization
 

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 extension Logger {
     /// Programs that run etcd as a child, such as Cardano's Hydra, match the level and the message of this record exactly.

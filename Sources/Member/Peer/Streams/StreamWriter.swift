@@ -1,6 +1,6 @@
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import Raft
 
 /// Writes raft messages to one peer, in the response to its dial. Loop's thread.

@@ -1,6 +1,6 @@
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import Replica
 
 /// The questions of one kind to one member. Only a few are under way at a time, so a burst of lease renewals shares lasting connections, and

@@ -1,7 +1,7 @@
-import Cluster
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
+import Histories
 
 /// This member's identity, which the headers of every request to a peer carry.
 package struct PeerIdentity: Sendable {

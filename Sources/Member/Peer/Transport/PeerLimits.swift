@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// Bounds and times of the peer protocol (limits.tsv, "peer").
 package struct PeerLimits: Sendable {

@@ -1,7 +1,8 @@
-import Cluster
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
+import Histories
+import Membership
 import Raft
 import Replica
 

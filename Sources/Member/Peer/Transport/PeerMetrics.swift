@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// Times of databases that were received, from whichever member (metrics.tsv, `etcd_snap_db_…`).
 struct ReceivedDatabaseMetrics {

@@ -1,6 +1,6 @@
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 
 /// Asks a peer for its time at intervals, and measures the round trip and the difference of the clocks (formats.md §7.5). Loop's thread.

@@ -1,8 +1,8 @@
-import Cluster
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
+import Histories
 
 /// What members say about their data directories when they connect. Three things keep a member out: it began with other data (`Origin`), it has lost what
 /// it had (`Incarnations`), or it runs on an old image (`Dial`).

@@ -1,8 +1,9 @@
-import Cluster
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
+import Histories
+import Membership
 import Raft
 import Replica
 

@@ -1,7 +1,7 @@
-import Cluster
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
+import Membership
 import Raft
 
 /// Whose requests count. Anybody who reaches this port can send a request in the name of any member, unless TLS asks for a certificate.

@@ -1,8 +1,9 @@
-import Cluster
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import EtcdWire
+import Histories
 import Raft
 import Replica
 

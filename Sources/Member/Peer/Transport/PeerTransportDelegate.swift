@@ -1,7 +1,7 @@
-import Cluster
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
+import Histories
 import Raft
 import Replica
 

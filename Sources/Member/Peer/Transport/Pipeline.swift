@@ -1,6 +1,6 @@
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import Raft
 
 /// Sends Raft messages one by one, each in its own POST, while no stream is up (formats.md §7.2). Loop's thread.

@@ -1,4 +1,5 @@
 import Glibc
+import TextFormats
 
 /// Keeps any bytes in a `String`, so that a key or value that is no UTF-8 passes the parsers of command lines unchanged.
 ///

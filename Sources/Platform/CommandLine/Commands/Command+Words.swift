@@ -1,3 +1,5 @@
+import TextFormats
+
 /// Why words can't be parsed as the arguments and flags of a command.
 package struct CommandMistake: Error, Equatable, Sendable {
     package let text: String

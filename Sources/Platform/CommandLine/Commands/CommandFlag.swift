@@ -1,4 +1,5 @@
 import EtcdBase
+import TextFormats
 
 /// A flag of a command: `--name value`, `--name=value`, `-n value`; for a truth value the name alone is enough.
 package struct CommandFlag: Sendable {

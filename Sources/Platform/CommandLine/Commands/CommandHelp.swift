@@ -1,4 +1,5 @@
 import EtcdBase
+import TextFormats
 
 /// The help texts, in the format of each of etcd's tools.
 package enum HelpStyle: Sendable {

@@ -1,5 +1,6 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
+import TextFormats
 
 /// Finds the command that a command line names, and parses its flags.
 struct CommandParser {

@@ -1,3 +1,5 @@
+import TextFormats
+
 /// A command-line tool: selects a command by the process's arguments, and runs its action.
 ///
 /// The exit status is that of the action, 1 for an invalid command line, or 128 for arguments that the action would pass over or change. It is

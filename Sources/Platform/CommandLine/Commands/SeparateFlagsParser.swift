@@ -1,4 +1,5 @@
 import EtcdBase
+import TextFormats
 
 /// Reads command lines as `etcdctl` did for the v2 API: the tool's flags stand before the command, those of a command anywhere behind it, and a
 /// long name may have a single dash (the rules of urfave/cli and of Go's package flag).

@@ -1,4 +1,5 @@
 import Glibc
+import TextFormats
 
 /// Runs a program with this process's standard streams, and waits for it.
 package enum Subprocess {

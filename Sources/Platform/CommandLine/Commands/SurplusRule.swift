@@ -1,3 +1,5 @@
+import TextFormats
+
 /// What a command does with an argument that it has no use for. etcd's tools ignore most of them, and runbooks rely on that.
 package enum SurplusRule: Sendable {
     /// For a command whose effect the argument was probably meant to change, as in `put key two words`.

@@ -1,4 +1,4 @@
-import EtcdPlatform
+import EtcdSystem
 
 /// A mistake in the command line, the environment or the configuration. The message names the value and its origin, and says what
 /// to do. A password in a URL is masked.

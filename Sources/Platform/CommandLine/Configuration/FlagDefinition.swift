@@ -1,4 +1,5 @@
 import EtcdBase
+import TextFormats
 
 /// One flag: its name, type, default and help.
 package struct FlagDefinition: Sendable {

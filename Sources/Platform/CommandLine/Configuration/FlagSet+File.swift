@@ -1,4 +1,5 @@
 import EtcdBase
+import TextFormats
 
 /// Settings from a configuration file in YAML or JSON (a subset of YAML), with etcd's keys.
 ///

@@ -1,4 +1,5 @@
 import EtcdBase
+import TextFormats
 
 /// The flags of a program, and how its command line and environment set them.
 ///

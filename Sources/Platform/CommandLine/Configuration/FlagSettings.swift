@@ -1,4 +1,5 @@
 import EtcdBase
+import TextFormats
 
 /// The flags of one run: the values that were set, their origins, and the defaults of the other flags.
 package struct FlagSettings: Sendable {

@@ -1,4 +1,4 @@
-import EtcdPlatform
+import EtcdSystem
 
 /// What has started a process. It decides with which commands an operator starts that process again, or reads its log.
 package enum ProcessManager: String, Sendable {

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Glibc
 
 /// Reads a configuration file or an environment file, with messages that say which of them it is.

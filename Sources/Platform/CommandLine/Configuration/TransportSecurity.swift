@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// The TLS flags for clients, or those for other members.
 package struct TransportSecurity: Sendable, Equatable {

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// Environment variables, by name. As for etcd's flags, an empty one has no value.
 package struct Variables {

@@ -1,5 +1,6 @@
 import EtcdBase
 import Glibc
+import TextFormats
 
 /// The release of etcd whose output `etcdctl` and `etcdutl` print. Scripts count columns, and the releases differ in them.
 package enum OutputVersion: String, CaseIterable, Comparable, Sendable {

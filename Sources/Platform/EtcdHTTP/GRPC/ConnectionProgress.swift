@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Glibc
 
 /// What moves on one client connection, and how long its round trips take. This distinguishes a slow link from a silent server.

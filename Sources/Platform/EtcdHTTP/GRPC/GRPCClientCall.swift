@@ -1,6 +1,6 @@
 import CEtcdNGHTTP2
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// Is called about one call, on the loop's thread.
 package protocol GRPCClientCallHandler: AnyObject {

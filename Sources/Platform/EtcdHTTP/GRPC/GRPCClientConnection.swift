@@ -1,6 +1,6 @@
 import CEtcdSystem
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// Is called about a connection, on the loop's thread.
 package protocol GRPCClientConnectionDelegate: AnyObject {

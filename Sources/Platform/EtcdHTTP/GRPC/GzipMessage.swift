@@ -1,6 +1,6 @@
 import CEtcdSystem
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Synchronization
 
 /// Compresses one gRPC message. Its length comes first, so all of it stays in memory until its last part has come.

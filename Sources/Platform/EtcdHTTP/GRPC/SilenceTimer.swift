@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// A timeout that counts from the last progress instead of from the start. Its owner decides what progress is, and what follows from silence.
 ///

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// Writes what one loop's calls have to send once in each turn, connection by connection. A server that makes a call for each call of
 /// its clients so shares the cost of a write among all calls of the turn.

@@ -1,5 +1,6 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 
 /// The client's end of one HTTP/1.1 connection to one URL: connects by itself and carries one exchange after the other. Loop's
 /// thread.

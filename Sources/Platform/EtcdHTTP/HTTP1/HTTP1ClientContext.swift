@@ -1,5 +1,6 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 
 /// What the HTTP/1.1 client's connections of one loop share. Loop's thread.
 @safe

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// HTTP/1.0 and 1.1 on one connection: one request at a time, further ones wait in the input (pipelining). Loop's thread.
 final class HTTP1Session {

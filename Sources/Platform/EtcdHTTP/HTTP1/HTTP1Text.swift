@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 package func reasonPhrase(_ status: Int) -> String {
     switch status {

@@ -1,5 +1,6 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 
 /// Single requests to members over HTTP/1.1, on connections that are reused. Loop's thread.
 ///

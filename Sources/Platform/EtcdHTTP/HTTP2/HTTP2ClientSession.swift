@@ -1,6 +1,6 @@
 import CEtcdNGHTTP2
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// HTTP/2 on one connection from the client's side, by nghttp2: calls become streams, and nghttp2's callbacks calls of theirs.
 ///

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// A header block whose end comes in another frame.
 struct OpenHeaderBlock {

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// How much a client may send of its requests (RFC 9113 §5.2).
 ///

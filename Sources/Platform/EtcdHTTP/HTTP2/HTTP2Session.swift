@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// HTTP/2 on one connection, seen from the server (RFC 9113).
 ///

@@ -1,6 +1,6 @@
 import CEtcdNGHTTP2
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// Spreads the resets that a client sends on one connection.
 ///

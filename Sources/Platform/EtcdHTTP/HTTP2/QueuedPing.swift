@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// Follows a server's keepalive ping that waits behind a response on a slow link.
 ///

@@ -1,5 +1,6 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import Synchronization
 
 /// Accepts the connections of one listener and spreads them over servers. When these are full, `Occupant` says who makes room for a new one. Pauses

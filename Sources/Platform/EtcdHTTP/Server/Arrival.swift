@@ -1,4 +1,5 @@
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 
 /// What a listener's connections may ask for.
 package enum Traffic: Sendable {

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// The connections of one server that wait for memory, and what the running transfers have been granted. Loop's thread.
 ///

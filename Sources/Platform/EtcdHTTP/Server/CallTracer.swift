@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Synchronization
 
 /// Calls that have ended and wait to be sent to a collector. Bounded: what does not fit is counted and dropped. Any thread may use it.

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// What a connection has of that which all share.
 extension Connection {

@@ -1,6 +1,6 @@
 import CEtcdSystem
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Synchronization
 
 /// One accepted socket: reads, tells HTTP/1.1 and HTTP/2 apart by the first bytes, writes what the session encoded, and closes

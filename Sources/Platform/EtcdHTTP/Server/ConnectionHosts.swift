@@ -1,4 +1,4 @@
-import EtcdPlatform
+import EtcdSystem
 import Synchronization
 
 /// Counts the connections of each host behind one listener. Any thread may use it.

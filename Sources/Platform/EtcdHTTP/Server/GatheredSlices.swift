@@ -1,6 +1,6 @@
 import CEtcdSystem
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// Long payloads that belong between the bytes of an output buffer. The socket takes them where they lie, with one vectored write.
 struct GatheredSlices {

@@ -1,4 +1,4 @@
-import EtcdPlatform
+import EtcdSystem
 
 /// What a server counts; several servers may share them.
 package struct HTTPCounters: Sendable {

@@ -1,4 +1,4 @@
-import EtcdPlatform
+import EtcdSystem
 
 extension HTTPLimits {
     /// Lets the memory that the process really uses decide how much clients may hold, and sizes each connection's buffers for the limit

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// Every bound and timeout of the servers and connections, in one value (CONTRIBUTING H15).
 package struct HTTPLimits: Sendable {

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// Decides when long requests and responses have to wait for memory, and lets them continue in the order of their arrival.
 extension HTTPServer {

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// How the services, or the server itself, answer calls.
 extension HTTPServer {

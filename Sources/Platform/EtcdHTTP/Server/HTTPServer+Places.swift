@@ -1,6 +1,6 @@
 import CEtcdSystem
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Synchronization
 
 /// Decides whether there is a place for a new connection, and who gives one up if there is none.

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// Disconnects clients when waiting is not enough. `Holder` says which connections go first.
 ///

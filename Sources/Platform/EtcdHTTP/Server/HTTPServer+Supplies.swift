@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Synchronization
 
 /// What clients may hold, and for how long. The rules are those of `SharedSupply`, and that everything a client begins has an end.

@@ -1,6 +1,7 @@
 import CEtcdSystem
 import EtcdBase
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import Synchronization
 
 /// The server side of HTTP on one event loop: listeners, connections, and the table of streams through which its services answer.

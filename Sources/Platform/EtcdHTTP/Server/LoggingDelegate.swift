@@ -1,4 +1,4 @@
-import EtcdPlatform
+import EtcdSystem
 
 /// For programs with one loop: logs which clients were turned away, and ends the loop when the last one is gone. Loop's thread.
 package final class LoggingDelegate: HTTPServerDelegate {

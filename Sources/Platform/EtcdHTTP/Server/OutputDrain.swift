@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// Decides whether a socket that accepts no more output is still draining.
 ///

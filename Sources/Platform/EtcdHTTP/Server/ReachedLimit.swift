@@ -1,4 +1,4 @@
-import EtcdPlatform
+import EtcdSystem
 
 /// The limit for which a client was disconnected or refused.
 package enum ReachedLimit: Sendable {

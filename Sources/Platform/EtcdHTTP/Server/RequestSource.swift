@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// What a plain request tells of where it comes from: the host name under which it was sent, and the web page that has sent it.
 package struct RequestSource: Hashable, Sendable {

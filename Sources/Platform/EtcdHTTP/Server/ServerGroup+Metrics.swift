@@ -1,4 +1,4 @@
-import EtcdPlatform
+import EtcdSystem
 
 /// How often clients were disconnected or refused, by reason. Any thread may use it.
 final class TurnedAwayCounts: Sendable {

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Synchronization
 
 /// The servers behind one kind of listener, such as that for clients, each on its own loop. Holds what their clients share, and spreads new

@@ -1,6 +1,6 @@
 import CEtcdSystem
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// One request or call in progress: what was received of it and what is to be sent. Reused for later ones.
 ///

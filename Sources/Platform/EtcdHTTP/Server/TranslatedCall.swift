@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// What a `CallTranslation` can do with a plain request and with the call that it stands for. The server counts the memory and keeps the
 /// protocols; it knows nothing of what the text means.

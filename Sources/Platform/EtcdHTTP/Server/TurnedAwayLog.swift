@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// Writes a log line for clients that were refused or disconnected: of each kind at most one a second, since any client can cause them.
 package struct TurnedAwayLog {

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// The request with which a client asks to go over to a WebSocket (RFC 6455 §4.2), and the response to it.
 struct WebSocketHandshake {

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// A WebSocket in place of a streaming call's body and response (RFC 6455), as etcd's gateway has it: each message is JSON, in both directions.
 ///

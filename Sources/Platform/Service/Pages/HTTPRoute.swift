@@ -1,6 +1,6 @@
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 
 /// One path of the plain HTTP interface, and what answers it. Loop's thread.
 package struct HTTPRoute {

@@ -1,6 +1,6 @@
 import CStacks
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// Finds out where the process uses CPU time. For one caller at a time.
 package enum CPUSampler {

@@ -1,6 +1,6 @@
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import Synchronization
 
 /// Waits for a profile that another thread takes, and sends it. Cancels the profile if the client leaves or the server stops. Loop's thread.

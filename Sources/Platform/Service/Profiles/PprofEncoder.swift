@@ -1,8 +1,9 @@
 import CStacks
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
+import TextFormats
 
 /// Writes stacks in the format of `go tool pprof` (proto/profile.proto in google/pprof). The profile includes the function names, so the tool
 /// needs no executable.

@@ -1,8 +1,9 @@
 import CommandLine
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import Synchronization
+import TextFormats
 
 /// The pages under `/debug/pprof`. No thread or timer exists until a profile is requested. Loop's thread.
 package enum ProfilePages {

@@ -1,5 +1,5 @@
 import CEtcdOpenSSL
-import EtcdPlatform
+import EtcdSystem
 
 /// A key that signs or verifies, for one method. It never changes, so that threads may share it: OpenSSL's keys allow that.
 @safe

@@ -1,6 +1,6 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Synchronization
 
 /// Tokens with a signature (`--auth-token jwt,…`), made and checked with the keys that their files hold now. Any thread may use it.

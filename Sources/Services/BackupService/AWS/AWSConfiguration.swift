@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// The variables and the two shared files of Amazon's tools, with botocore's order of precedence: a variable, the credentials file, the config file.
 struct AWSConfiguration {

@@ -1,7 +1,7 @@
 import CEtcdOpenSSL
-import CommandLine
 import EtcdBase
 import Storage
+import TextFormats
 
 /// Signs requests as S3 and the servers that are compatible with it demand ("Signature Version 4" in Amazon's documentation). Pure functions.
 struct AWSSignature: Sendable {

@@ -1,7 +1,8 @@
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 
 /// Sends requests to one of Amazon's services, one at a time, and retries them. Leaves addresses and signatures to its callers. For one thread.
 final class AWSTransport {

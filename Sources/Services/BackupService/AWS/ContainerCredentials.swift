@@ -1,6 +1,7 @@
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 
 /// The agent that gives a container its credentials, in ECS and with EKS Pod Identity.
 struct ContainerCredentials {

@@ -1,4 +1,4 @@
-import EtcdPlatform
+import EtcdSystem
 
 /// Keeps credentials, and renews temporary ones before they expire. Each renewal reads the files again. For one thread.
 final class CredentialCache {

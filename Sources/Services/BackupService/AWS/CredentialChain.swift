@@ -1,6 +1,6 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// Finds credentials where Amazon's tools do, in the order of botocore's provider chain. A source that is configured and fails is an error: the
 /// next one would be another identity.

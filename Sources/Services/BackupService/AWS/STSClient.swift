@@ -1,6 +1,6 @@
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import Storage
 
 /// Asks the Security Token Service for the temporary credentials of a role. For one thread.

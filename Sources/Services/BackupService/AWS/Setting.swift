@@ -1,6 +1,6 @@
-import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
+import TextFormats
 
 /// A value with the flag, the variable or the line that it came from.
 struct Setting: Equatable, Sendable {

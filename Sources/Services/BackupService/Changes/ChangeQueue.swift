@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Synchronization
 
 /// What the threads of a continuous backup tell each other: the recorder hands changes to the writer, and the schedule offers its snapshots to the

@@ -1,6 +1,6 @@
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 
 /// Records the cluster's changes, through one member after the other. Decides whether a recording goes on or a new one begins. A thread of its own.

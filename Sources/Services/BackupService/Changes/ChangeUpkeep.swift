@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// Looks after the stored changes of the running recording: checks each file once, removes those that a merged one covers, and asks for a snapshot if
 /// the newest changes could not be restored. The schedule's thread.

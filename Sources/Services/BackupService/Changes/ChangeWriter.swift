@@ -1,6 +1,6 @@
 import Archives
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Offline
 
 /// Stores the recorder's changes in order, and tries again until that succeeds. A thread of its own.

@@ -1,6 +1,6 @@
 import Archives
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 import Offline
 

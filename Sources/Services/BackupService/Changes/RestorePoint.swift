@@ -1,6 +1,6 @@
-import CommandLine
 import EtcdBase
 import Offline
+import TextFormats
 
 /// Which snapshot and which changes give the state that `--at` names, and what they lack of it as far as names tell. Refuses a point inside a gap,
 /// and names the nearest ones. Pure functions.

@@ -1,6 +1,6 @@
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import Offline
 
 /// Backups as objects of a bucket. An object appears when all of it has come, so that an interrupted upload leaves no backup.

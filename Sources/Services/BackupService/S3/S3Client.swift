@@ -1,7 +1,7 @@
-import CommandLine
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
+import TextFormats
 
 /// Sends signed requests to a storage with the protocol of S3, one at a time. Follows a bucket to its region. For one thread.
 final class S3Client {

@@ -1,6 +1,6 @@
 import CEtcdOpenSSL
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Storage
 
 /// The marks of a request's body. The server compares them with what has come, so that nothing is damaged on its way.

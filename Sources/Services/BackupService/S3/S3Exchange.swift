@@ -1,6 +1,6 @@
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 
 /// One request to the storage, and its answer. A long body comes from a file or goes into one, a piece at a time.
 final class S3Exchange: HTTP1ClientHandler {

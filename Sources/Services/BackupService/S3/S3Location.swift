@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// Where the requests for a bucket go: the server, and whether the bucket is named in the host or in the path. The choice is botocore's.
 struct S3Location {

@@ -1,6 +1,6 @@
-import Glibc
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
+import Glibc
 
 /// The file that a resource writes, behind any symbolic links, and the names of the files that this program keeps beside it. Any thread.
 struct DestinationFile: Sendable {

@@ -1,8 +1,8 @@
-import ConfdData
-import Glibc
-import CommandLine
+import ConfdTemplates
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
+import Glibc
+import TextFormats
 
 /// To whom a file is to belong. A number overrides a name, and without both it is this process's user or group.
 struct FileOwnership: Sendable {

@@ -1,7 +1,6 @@
-import ConfdData
 import ConfdTemplates
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// The steps from keys to a file that may block, and so run on a thread of their own.
 ///

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Glibc
 
 /// Finds the files of conf.d and of the backend `file`.

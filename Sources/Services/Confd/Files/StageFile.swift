@@ -1,8 +1,9 @@
-import Glibc
 import CEtcdSystem
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
+import Glibc
+import TextFormats
 
 /// The new contents of a file, synced under another name until they are checked. One thread at a time.
 ///

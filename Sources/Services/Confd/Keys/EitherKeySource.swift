@@ -1,5 +1,5 @@
-import ConfdData
-import EtcdPlatform
+import ConfdTemplates
+import EtcdSystem
 
 /// The backend `etcd`, which is the v2 API in confd 0.16 and the v3 API in later versions. The two have separate keys. Loop's thread.
 ///

@@ -1,4 +1,4 @@
-import ConfdData
+import ConfdTemplates
 import EtcdBase
 import Glibc
 

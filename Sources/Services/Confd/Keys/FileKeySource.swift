@@ -1,7 +1,7 @@
-import ConfdData
-import Glibc
+import ConfdTemplates
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
+import Glibc
 
 /// The backend `file`: keys from YAML and JSON files, of which a later one overrides an earlier one. Loop's thread.
 ///

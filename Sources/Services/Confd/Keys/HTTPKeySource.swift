@@ -1,9 +1,9 @@
-import CommandLine
-import ConfdData
+import ConfdTemplates
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 
 /// Keys from etcd's v2 API or from metad. Both give one path for a request, and cannot read the past. Loop's thread.
 ///

@@ -1,6 +1,7 @@
-import ConfdData
+import ConfdTemplates
 import EtcdBase
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 
 /// A backend in use: finds its nodes, and keeps track of its health and of the reads under way. Loop's thread.
 final class KeyBackend {

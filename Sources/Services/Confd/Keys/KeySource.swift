@@ -1,7 +1,8 @@
-import ConfdData
+import ConfdTemplates
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 
 /// A backend. Watches only say when to read again, so a file never depends on an event having arrived. Loop's thread.
 protocol KeySource: AnyObject {

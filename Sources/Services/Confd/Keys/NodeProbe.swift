@@ -1,7 +1,7 @@
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 
 /// Finds out that the node of the watches hangs, which a long poll cannot show, and which other node answers. Loop's thread.
 final class NodeProbe {

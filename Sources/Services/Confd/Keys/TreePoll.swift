@@ -1,7 +1,7 @@
-import ConfdData
+import ConfdTemplates
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 
 /// Watches a path of the v2 API or of metad: learns the present version, reports a change, and waits for a later version. Loop's thread.
 ///

@@ -1,6 +1,6 @@
-import ConfdData
+import ConfdTemplates
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Synchronization
 
 /// Runs work that may block on a thread of its own, and hands its result to the loop. Loop's thread.

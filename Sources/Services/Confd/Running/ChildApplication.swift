@@ -1,7 +1,7 @@
-import ConfdData
-import Glibc
+import ConfdTemplates
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
+import Glibc
 
 /// The application that runs as this program's child. Loop's thread.
 ///

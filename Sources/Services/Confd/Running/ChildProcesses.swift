@@ -1,8 +1,8 @@
-import ConfdData
-import Glibc
 import CommandLine
+import ConfdTemplates
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
+import Glibc
 
 /// The processes that this one has started, and the orphans that it inherits as process 1. Loop's thread.
 ///

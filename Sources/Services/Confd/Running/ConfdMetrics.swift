@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// The metrics, with the names and labels that abtreece/confd gives them.
 struct ConfdMetrics {

@@ -1,11 +1,10 @@
-import ConfdData
-import Glibc
 import CEtcdSystem
 import CommandLine
 import ConfdTemplates
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
+import Glibc
 import Service
 
 /// The running program. Decides when conf.d is read, when the application starts, what a signal does, and the exit status. Main thread.

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// A timer with one action at a time. Loop's thread.
 final class LoopAlarm: TimerHandler {

@@ -1,4 +1,4 @@
-import ConfdData
+import ConfdTemplates
 import EtcdBase
 
 /// A resource in use, and when it has to run next. Loop's thread.

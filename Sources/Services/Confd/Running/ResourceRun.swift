@@ -1,7 +1,6 @@
-import ConfdData
 import ConfdTemplates
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// What all resources share. Loop's thread.
 struct ConfdContext {

@@ -1,6 +1,6 @@
-import ConfdData
+import ConfdTemplates
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// Decides which resource or reload runs next. Loop's thread.
 ///

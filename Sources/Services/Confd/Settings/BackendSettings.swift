@@ -1,7 +1,7 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
+import EtcdSystem
 
 /// Where keys are read, and as whom. Resources with equal settings share their connections.
 struct BackendSettings: Equatable, Sendable {

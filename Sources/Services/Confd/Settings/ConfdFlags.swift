@@ -1,5 +1,6 @@
 import CommandLine
 import EtcdBase
+import TextFormats
 
 /// The flags of `etcd-confd`, and their names as variables and in confd.toml.
 enum ConfdFlags {

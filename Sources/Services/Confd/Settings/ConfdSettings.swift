@@ -1,9 +1,10 @@
-import ConfdData
-import Glibc
 import CommandLine
+import ConfdTemplates
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
+import Glibc
 import TOML
+import TextFormats
 
 /// The settings of the whole program. Those that a resource can override are its defaults.
 struct ConfdSettings: Sendable {

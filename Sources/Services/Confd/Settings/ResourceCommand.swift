@@ -1,8 +1,7 @@
-import ConfdData
-import EtcdBase
-import Glibc
 import CommandLine
 import ConfdTemplates
+import EtcdBase
+import Glibc
 
 /// A check_cmd or a reload_cmd.
 enum ResourceCommand: Hashable, Sendable {

@@ -1,7 +1,7 @@
 import CommandLine
 import ConfdTemplates
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import OpenPGP
 import Service
 

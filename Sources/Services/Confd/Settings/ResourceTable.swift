@@ -1,6 +1,7 @@
 import CommandLine
 import EtcdBase
 import TOML
+import TextFormats
 
 /// Reads the values of a table in a resource file. As in Go's TOML library, the case of a key does not matter.
 struct ResourceTable {

@@ -1,8 +1,9 @@
-import Glibc
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
+import Glibc
 import TOML
+import TextFormats
 
 /// The values of flags from the command line, the environment and a TOML table, each with its origin. The first to give a value wins.
 struct SettingValues {

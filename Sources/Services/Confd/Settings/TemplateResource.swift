@@ -1,7 +1,8 @@
 import CommandLine
-import ConfdData
+import ConfdTemplates
 import EtcdBase
 import TOML
+import TextFormats
 
 /// One file of conf.d: which keys go through which template into which file, and what is run then.
 struct TemplateResource: Sendable {

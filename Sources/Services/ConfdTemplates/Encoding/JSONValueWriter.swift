@@ -1,5 +1,5 @@
-import CommandLine
 import GoTemplate
+import TextFormats
 
 /// Writes a template's value as Go's `json.Marshal` does.
 struct JSONValueWriter {

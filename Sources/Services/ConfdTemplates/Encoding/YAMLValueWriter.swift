@@ -1,6 +1,6 @@
-import CommandLine
 import EtcdBase
 import GoTemplate
+import TextFormats
 
 /// Writes a template's value as YAML in the layout of Go's yaml.v2: block style, and a list in a map is not indented.
 /// Unlike that package it folds no long lines, and sorts keys by their bytes.

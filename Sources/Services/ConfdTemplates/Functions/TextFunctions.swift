@@ -1,7 +1,7 @@
 import CEtcdOpenSSL
-import CommandLine
 import EtcdBase
 import GoTemplate
+import TextFormats
 
 /// The functions on strings. Those whose result can be far longer than their arguments check the limit before they build it.
 enum TextFunctions {

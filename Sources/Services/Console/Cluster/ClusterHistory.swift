@@ -1,6 +1,6 @@
 import Doctor
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 import Synchronization
 

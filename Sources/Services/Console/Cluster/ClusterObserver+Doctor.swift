@@ -3,7 +3,7 @@ import Doctor
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 import Gateway
 

@@ -3,9 +3,10 @@ import Doctor
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 import Gateway
+import TextFormats
 
 /// The answer to `GET cluster`. `ClusterHealth` judges the members. A caller that is not admitted gets only what `/metrics` tells anyone.
 extension ClusterObserver {

@@ -2,7 +2,7 @@ import Doctor
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 
 /// The answer to `GET timeline`. Each member decides whether the caller sees the details, and a caller that is not admitted sees no names.

@@ -2,7 +2,7 @@ import Doctor
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 
 /// A configured endpoint or an advertised client URL, and its latest answers. Any member may answer there. The observer's thread.

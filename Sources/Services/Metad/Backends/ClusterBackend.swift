@@ -1,7 +1,7 @@
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 
 /// The backend `etcd`. Decides how a write becomes transactions, and when it is acknowledged. Loop's thread.

@@ -1,6 +1,6 @@
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 
 /// Keeps a store equal to the cluster's data, mappings and rules at one revision, although a mirror for each advances by itself.

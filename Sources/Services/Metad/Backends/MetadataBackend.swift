@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// Where the keys are kept. It fills a `MetadataStore`. Loop's thread.
 protocol MetadataBackend: AnyObject {

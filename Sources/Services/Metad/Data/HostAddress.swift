@@ -1,4 +1,4 @@
-import EtcdPlatform
+import EtcdSystem
 
 /// The IP address by which a client is known. An IPv4-mapped address is the IPv4 address, and a zone does not count.
 struct HostAddress: Equatable {

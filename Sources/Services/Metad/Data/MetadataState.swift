@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// The three kinds of keys.
 enum MetadataSpace: CaseIterable { case data, mapping, rules }

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// Is told when the store has changed.
 protocol MetadataObserver: AnyObject {

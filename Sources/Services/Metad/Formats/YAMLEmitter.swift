@@ -1,6 +1,6 @@
 import CYAML
-import CommandLine
 import EtcdBase
+import TextFormats
 
 /// Writes YAML as go-yaml v2 does, which is a port of libyaml. Decides the order of keys and which texts need quotes; libyaml does the rest.
 @safe struct YAMLEmitter: ~Copyable {

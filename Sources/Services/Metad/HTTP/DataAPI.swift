@@ -1,6 +1,6 @@
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 
 /// Serves the clients that read their metadata. Decides whether a request is answered now or waits. Loop's thread.
 final class DataAPI: HTTPService {

@@ -1,6 +1,6 @@
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import Service
 
 /// Serves those who write the metadata or watch over the service. It applies no rules and asks for no login. Loop's thread.

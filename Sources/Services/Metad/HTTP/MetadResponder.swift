@@ -1,6 +1,6 @@
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import Service
 
 /// Sends the answers of one listener with metad's headers, and counts them. Loop's thread.

@@ -1,6 +1,6 @@
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 
 /// The long polls. Decides which of them a change concerns, and when each is answered. Loop's thread.
 final class WaitingPolls: MetadataObserver, TimerHandler {

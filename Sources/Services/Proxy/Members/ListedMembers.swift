@@ -1,6 +1,6 @@
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 
 /// The cluster's list of its members, as endpoints for a proxy. Does no I/O.

@@ -1,7 +1,8 @@
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import Gateway
 
 /// What the members say to a web page or a host name. The proxy turns JSON into gRPC calls, in which they see neither.

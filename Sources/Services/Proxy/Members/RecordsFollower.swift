@@ -1,6 +1,7 @@
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 
 /// Looks up the DNS records of the members again and again. Loop's thread.
 final class RecordsFollower: TimerHandler {

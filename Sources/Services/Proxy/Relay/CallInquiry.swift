@@ -1,7 +1,7 @@
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 
 /// Finds out what became of a write whose member is gone, by asking the other members one after the other (ARCHITECTURE §5.4). Loop's thread.

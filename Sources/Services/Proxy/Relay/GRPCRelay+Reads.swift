@@ -1,7 +1,7 @@
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 
 /// Equal reads are sent once (`SharedReads`), and serializable ones are answered from memory if that is new enough (`ReadCache`).

@@ -1,7 +1,7 @@
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 
 /// `--resolver-prefix`: writes this proxy down in the cluster, under a lease that ends with it, and knows the other proxies that have

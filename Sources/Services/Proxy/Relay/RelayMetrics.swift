@@ -1,4 +1,4 @@
-import EtcdPlatform
+import EtcdSystem
 
 /// What the relay counts, under etcd's names (metrics.tsv).
 struct RelayMetrics {

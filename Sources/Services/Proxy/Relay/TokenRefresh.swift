@@ -1,7 +1,7 @@
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 
 /// Keeps a simple token valid on all members while its client uses it. Loop's thread.

@@ -1,6 +1,6 @@
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 
 /// Counts one JSON request in `etcd_proxy_…`, as etcd's `--proxy` does. Leaves the translation to the gateway. Loop's thread.
 final class CountedTranslation: CallTranslation {

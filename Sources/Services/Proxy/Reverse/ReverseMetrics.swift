@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// What etcd's proxy for the v2 API counts. Loop's thread.
 struct ReverseMetrics {

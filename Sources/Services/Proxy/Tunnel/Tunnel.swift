@@ -1,6 +1,7 @@
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 
 /// A client's connection, and the one to a member behind it. Bytes pass in both directions, as fast as the slower side takes them.
 ///

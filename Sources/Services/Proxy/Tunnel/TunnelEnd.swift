@@ -1,7 +1,7 @@
 import CEtcdSystem
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 
 /// One side of a tunnel: a socket, and the bytes that it has not taken yet. Loop's thread.
 final class TunnelEnd: EventHandler {

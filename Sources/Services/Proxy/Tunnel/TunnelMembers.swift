@@ -1,6 +1,7 @@
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import Service
 
 /// Gives the gateway a `MemberDirectory`, as the other modes have one.

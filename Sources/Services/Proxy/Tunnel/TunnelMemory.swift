@@ -1,6 +1,6 @@
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 
 /// Applies the `MemoryBudget` to the gateway's connections: how much is read at a time, whether another connection fits, and which ones are
 /// closed when the memory is exhausted. Loop's thread.

@@ -1,5 +1,6 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 
 /// Finds out whether a member accepts connections. Loop's thread.
 ///

@@ -1,8 +1,8 @@
 import CEtcdSystem
-import CommandLine
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import Service
 
 extension TunnelServer {

@@ -2,7 +2,8 @@ import CEtcdSystem
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 
 /// The gateway: accepts connections, and passes each on to a member without looking into it.
 ///

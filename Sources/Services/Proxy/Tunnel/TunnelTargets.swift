@@ -1,5 +1,6 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 
 /// The members that a gateway passes connections on to, and which of them gets the next one.
 ///

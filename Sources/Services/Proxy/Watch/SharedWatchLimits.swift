@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// Every bound and interval of shared watches, in one value (CONTRIBUTING H15).
 struct SharedWatchLimits: Sendable {

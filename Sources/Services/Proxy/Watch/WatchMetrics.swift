@@ -1,4 +1,4 @@
-import EtcdPlatform
+import EtcdSystem
 
 /// What shared watches save. The names are etcd's.
 final class WatchMetrics {

@@ -1,8 +1,7 @@
-import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 
 /// Fetches the files of a `DoctorBundle` from the addresses that an examination has found. The client's thread.

@@ -1,6 +1,6 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 
 /// The files for a bug report, and the summary that tells the user what they contain.

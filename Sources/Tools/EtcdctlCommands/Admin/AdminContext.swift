@@ -1,13 +1,14 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
-import EtcdctlCore
 import EtcdutlCommands
+import KeyTools
 import MemberFlags
 import Offline
 import Restoration
+import TextFormats
 
 /// What the commands of `etcd-admin` have in common: the members that the flags describe, and patience with a cluster that is not ready.
 struct AdminContext {

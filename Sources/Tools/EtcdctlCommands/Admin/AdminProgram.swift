@@ -1,7 +1,7 @@
 import CommandLine
-import EtcdPlatform
-import EtcdctlCore
+import EtcdSystem
 import Glibc
+import KeyTools
 
 /// `etcd-admin`: procedures of several steps, each as one command that waits, tries again and can be repeated. It is the service of that name in the
 /// Compose files. It connects as `etcdctl` does, and is a program of its own because that one has exactly etcd's commands.

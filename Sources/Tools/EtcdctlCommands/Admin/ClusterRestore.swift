@@ -1,9 +1,9 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
-import EtcdctlCore
+import EtcdSystem
 import EtcdutlCommands
+import KeyTools
 import MemberFlags
 import Offline
 import Restoration

@@ -1,6 +1,6 @@
 import CommandLine
-import EtcdctlCore
 import EtcdutlCommands
+import KeyTools
 import MemberFlags
 import Offline
 import Restoration

@@ -1,10 +1,11 @@
 import CommandLine
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import EtcdWire
-import EtcdctlCore
 import Glibc
+import KeyTools
 import MemberFlags
 import Offline
 import Restoration

@@ -1,8 +1,8 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
-import EtcdctlCore
+import KeyTools
 import MemberFlags
 import Offline
 import Restoration

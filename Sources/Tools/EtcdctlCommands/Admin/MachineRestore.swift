@@ -1,12 +1,13 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
-import EtcdctlCore
+import KeyTools
 import MemberFlags
 import Offline
 import Restoration
+import TextFormats
 
 /// Restores a cluster that has one member on each machine, and undoes that.
 ///

@@ -2,7 +2,8 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdWire
-import EtcdctlCore
+import KeyTools
+import TextFormats
 
 /// `etcd-admin remove`: removes a member by its name, unless that would cost the cluster its majority.
 enum MemberRemoval {

@@ -1,13 +1,14 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
-import EtcdctlCore
 import EtcdutlCommands
+import KeyTools
 import MemberFlags
 import Offline
 import Restoration
+import TextFormats
 
 /// `etcd-admin restore-member`: one member gets a new data directory, while the others go on.
 ///

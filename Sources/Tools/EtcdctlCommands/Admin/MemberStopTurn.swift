@@ -1,9 +1,9 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
-import EtcdctlCore
+import KeyTools
 import Synchronization
 
 /// Lets one command at a time stop or remove a member, on whichever machine it runs. Each checks that the others are a majority, and two at once

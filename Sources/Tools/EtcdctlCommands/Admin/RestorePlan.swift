@@ -1,6 +1,6 @@
 import CommandLine
-import EtcdPlatform
-import EtcdctlCore
+import EtcdSystem
+import KeyTools
 
 /// What a restore is about to do. It is shown before any member stops.
 struct RestorePlan {

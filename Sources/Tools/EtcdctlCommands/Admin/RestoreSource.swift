@@ -2,11 +2,12 @@ import BackupService
 import CommandLine
 import DataFiles
 import EtcdBase
-import EtcdPlatform
-import EtcdctlCore
+import EtcdSystem
+import KeyTools
 import MemberFlags
 import Offline
 import Restoration
+import TextFormats
 
 /// The snapshot, data directory or backup location that `etcd-admin restore` is given, with the flags that say how to read it.
 struct RestoreSource {

@@ -1,9 +1,10 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
-import EtcdctlCore
+import EtcdSystem
+import KeyTools
 import Offline
 import Restoration
+import TextFormats
 
 /// `etcd-admin save`: saves a snapshot in the folder that Compose has mounted, for the user who owns that folder.
 enum SaveCommand {

@@ -2,10 +2,12 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
-import EtcdctlCore
+import EtcdNetwork
+import EtcdSystem
+import KeyTools
 import MemberFlags
 import Service
+import TextFormats
 
 /// `etcd-admin startup-check`: decides whether the members of a Compose project have started, so that `docker compose up --detach` can fail.
 ///

@@ -1,6 +1,6 @@
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 
 /// Measures how long a member has kept running, by holding a connection to it. Loop's thread.
 ///

@@ -2,7 +2,7 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdWire
-import EtcdctlCore
+import KeyTools
 
 /// The commands that change what a role permits.
 enum RolePermission {

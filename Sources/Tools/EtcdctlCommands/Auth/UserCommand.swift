@@ -2,7 +2,7 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdWire
-import EtcdctlCore
+import KeyTools
 
 enum UserCommand {
     static var command: Command {

@@ -1,5 +1,5 @@
 import CommandLine
-import EtcdctlCore
+import KeyTools
 
 enum CheckCommand {
     static var command: Command {

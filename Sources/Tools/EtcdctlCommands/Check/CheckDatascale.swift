@@ -2,8 +2,9 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
-import EtcdctlCore
+import EtcdSystem
+import KeyTools
+import TextFormats
 
 enum CheckDatascale {
     private struct Load {

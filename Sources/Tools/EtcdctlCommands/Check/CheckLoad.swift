@@ -1,10 +1,9 @@
-import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
-import EtcdctlCore
+import KeyTools
 
 /// Writes keys from many clients at once, and records how long each write took.
 final class CheckLoad {

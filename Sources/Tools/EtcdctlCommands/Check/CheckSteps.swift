@@ -1,8 +1,9 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
-import EtcdctlCore
+import EtcdSystem
+import KeyTools
+import TextFormats
 
 /// The common parts of the `check` commands: flags, sizes of the load, and the steps before and after it.
 enum CheckSteps {

@@ -1,4 +1,4 @@
-import CommandLine
+import TextFormats
 
 /// The verdict of `check perf`, by etcd's criteria: at least nine tenths of the wanted rate, no request longer than half a
 /// second, and a standard deviation of at most a tenth of a second.

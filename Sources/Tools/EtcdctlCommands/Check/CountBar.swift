@@ -1,7 +1,7 @@
-import CommandLine
 import EtcdBase
-import EtcdPlatform
-import EtcdctlCore
+import EtcdSystem
+import KeyTools
+import TextFormats
 
 /// A progress line that is rewritten in place: counts, a bar if there is space for one, percent, and the time left. Its text is
 /// exactly that of the library with which etcd's tool draws its bars (cheggaaa/pb, version 1).

@@ -2,7 +2,8 @@ import Archives
 import CommandLine
 import Doctor
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
+import TextFormats
 
 /// Where `etcdctl doctor --bundle` writes its archive.
 struct BundleOutput {

@@ -4,9 +4,10 @@ import Doctor
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
-import EtcdctlCore
+import KeyTools
+import TextFormats
 
 /// `etcdctl cluster keep`: finds the members of one side, shows the plan, and asks each of them to keep its data.
 struct ClusterKeep {

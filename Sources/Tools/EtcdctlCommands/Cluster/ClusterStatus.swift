@@ -2,7 +2,8 @@ import CommandLine
 import Doctor
 import EtcdBase
 import EtcdWire
-import EtcdctlCore
+import KeyTools
+import TextFormats
 
 /// Exit status 1 (`etcdctl cluster status`): The cluster has no quorum.
 enum ClusterStatus {

@@ -3,9 +3,10 @@ import Doctor
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
-import EtcdctlCore
+import KeyTools
+import TextFormats
 
 /// Asks the given endpoints and all members' client URLs at once, with calls that every etcd has. Decides whom to ask and how long to wait,
 /// and leaves the judgement to `ClusterHealth`. The client's thread.

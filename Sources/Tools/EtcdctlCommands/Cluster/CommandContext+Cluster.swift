@@ -1,7 +1,8 @@
 import CommandLine
 import EtcdClientCore
 import EtcdWire
-import EtcdctlCore
+import KeyTools
+import TextFormats
 
 extension CommandContext {
     /// The given endpoints, or with `--cluster` the client URLs of all members.

@@ -2,9 +2,10 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
-import EtcdctlCore
+import KeyTools
+import TextFormats
 
 enum EndpointHealth {
     static var command: Command {

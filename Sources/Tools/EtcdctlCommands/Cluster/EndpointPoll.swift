@@ -1,7 +1,7 @@
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 
 /// Asks several endpoints at once how they are, for a command that needs one of them. Those that are down or hang do not hold it up.

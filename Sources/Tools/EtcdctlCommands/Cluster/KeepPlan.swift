@@ -1,9 +1,9 @@
-import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdWire
 import Offline
 import Restoration
+import TextFormats
 
 /// What `etcdctl cluster keep` is about to do, in words for the operator.
 struct KeepPlan {

@@ -1,7 +1,8 @@
 import CommandLine
 import Doctor
 import EtcdWire
-import EtcdctlCore
+import KeyTools
+import TextFormats
 
 /// Exit status 1 (`etcdctl member can-stop`): The cluster would lose its quorum if the member stopped, or the command cannot determine whether
 /// stopping it is safe.

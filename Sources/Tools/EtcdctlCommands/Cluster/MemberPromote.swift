@@ -1,7 +1,7 @@
 import CommandLine
 import EtcdClientCore
 import EtcdWire
-import EtcdctlCore
+import KeyTools
 
 enum MemberPromote {
     static var command: Command {

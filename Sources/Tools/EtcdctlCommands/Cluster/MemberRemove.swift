@@ -1,7 +1,7 @@
 import CommandLine
 import EtcdClientCore
 import EtcdWire
-import EtcdctlCore
+import KeyTools
 
 enum MemberRemove {
     static var command: Command {

@@ -1,7 +1,7 @@
 import CommandLine
 import EtcdClientCore
 import EtcdWire
-import EtcdctlCore
+import KeyTools
 
 enum MemberUpdate {
     static var command: Command {

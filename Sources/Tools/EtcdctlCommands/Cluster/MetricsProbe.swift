@@ -1,7 +1,7 @@
-import CommandLine
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 
 /// Reads one value from a server's /metrics.
 final class MetricsProbe: HTTP1ClientHandler {

@@ -2,9 +2,10 @@ import CommandLine
 import Doctor
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
-import EtcdctlCore
+import KeyTools
+import TextFormats
 
 /// `etcdctl timeline`: its flags and its output.
 enum TimelineCommand {

@@ -3,9 +3,10 @@ import Doctor
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import EtcdWire
-import EtcdctlCore
+import KeyTools
 
 /// Asks the given endpoints and all members' client URLs for their timelines. It goes on without a login or the member list, since a lost quorum
 /// may deny both. The client's thread.

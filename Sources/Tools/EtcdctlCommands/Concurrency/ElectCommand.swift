@@ -2,9 +2,9 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdCoordination
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
-import EtcdctlCore
+import KeyTools
 
 enum ElectCommand {
     static var command: Command {

@@ -1,6 +1,6 @@
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 
 /// Notices when the key of a lock or of a leader is deleted, by a client or with its lease: the next in the queue goes on at that moment.

@@ -3,9 +3,10 @@ import EtcdBase
 import EtcdClientCore
 import EtcdCoordination
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
-import EtcdctlCore
+import KeyTools
+import TextFormats
 
 /// The lease under which a command holds a lock or leads, and the signals that end the command.
 ///

@@ -2,10 +2,11 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdCoordination
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
-import EtcdctlCore
 import Glibc
+import KeyTools
+import TextFormats
 
 /// Exit status any (`etcdctl lock NAME COMMAND`, `etcd-confd -- COMMAND`): The program returns the exit status of `COMMAND`. If a signal killed that
 /// command, `lock` exits with 255.

@@ -1,7 +1,8 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
-import EtcdctlCore
+import KeyTools
+import TextFormats
 
 enum CompactionCommand {
     static var command: Command {

@@ -2,7 +2,8 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdWire
-import EtcdctlCore
+import KeyTools
+import TextFormats
 
 enum PutCommand {
     static var command: Command {

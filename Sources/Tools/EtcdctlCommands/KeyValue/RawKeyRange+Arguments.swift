@@ -1,6 +1,7 @@
 import CommandLine
 import EtcdClientCore
-import EtcdctlCore
+import KeyTools
+import TextFormats
 
 extension RawKeyRange {
     static func checkFlags(_ invocation: Invocation) throws(ExitError) {

@@ -1,6 +1,7 @@
 import CommandLine
 import EtcdClientCore
-import EtcdctlCore
+import KeyTools
+import TextFormats
 
 /// Parses the lines that describe a transaction.
 enum TxnText {

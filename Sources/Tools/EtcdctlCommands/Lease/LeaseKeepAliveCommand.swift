@@ -1,9 +1,9 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
-import EtcdctlCore
+import KeyTools
 
 /// Exit status 2 (`etcdctl lease keep-alive --once`): The lease was not renewed.
 enum LeaseKeepAliveCommand {

@@ -1,10 +1,10 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
-import EtcdctlCore
 import EtcdutlCommands
+import KeyTools
 import Offline
 
 enum DefragCommand {

@@ -1,9 +1,9 @@
-import CommandLine
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
-import EtcdctlCore
+import KeyTools
+import TextFormats
 
 /// Says on standard error that a member's defragmentation goes on: after a second, and then every five. Members do not tell how far they are, so
 /// it shows the time, and how much there is to copy. Loop's thread.

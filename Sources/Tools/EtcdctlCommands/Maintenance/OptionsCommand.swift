@@ -1,5 +1,5 @@
 import CommandLine
-import EtcdctlCore
+import KeyTools
 
 /// In 3.7 the help of a command does not list the global flags, but this command does.
 enum OptionsCommand {

@@ -1,7 +1,7 @@
 import CommandLine
 import EtcdClientCore
-import EtcdctlCore
 import EtcdutlCommands
+import KeyTools
 
 enum SnapshotCommand {
     static var command: Command {

@@ -1,9 +1,10 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
-import EtcdctlCore
+import EtcdSystem
 import Glibc
+import KeyTools
+import TextFormats
 
 /// Downloads a snapshot. Decides how long to wait for the member, and leaves the bytes to `SnapshotSink`.
 ///

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Storage
 
 /// Takes the bytes of a snapshot as they come, and checks them. A file gets its name, and a pipe the checksum at the end, only if all was right:

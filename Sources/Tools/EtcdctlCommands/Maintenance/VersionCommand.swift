@@ -1,7 +1,7 @@
 import CommandLine
 import EtcdClientCore
 import EtcdWire
-import EtcdctlCore
+import KeyTools
 
 enum VersionCommand {
     private static let text = "The version is the etcd release whose output format is used: 3.5, or 3.6 or 3.7 if set in ETCDCTL_OUTPUT_VERSION."

@@ -1,8 +1,8 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
-import EtcdctlCore
+import EtcdSystem
+import KeyTools
 
 enum MakeMirrorCommand {
     static var command: Command {

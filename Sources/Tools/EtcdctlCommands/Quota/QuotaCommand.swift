@@ -2,8 +2,9 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdWire
-import EtcdctlCore
+import KeyTools
 import MVCC
+import TextFormats
 
 /// `etcdctl quota`. A quota is an ordinary key (`QuotaRule`), so these commands work with every etcd.
 enum QuotaCommand {

@@ -1,10 +1,10 @@
-import CommandLine
 import Doctor
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
-import EtcdctlCore
+import KeyTools
+import TextFormats
 
 /// Finds out whether the members will enforce a quota that was just stored. It asks each at its own client URLs.
 enum QuotaEnforcement {

@@ -2,9 +2,10 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdWire
-import EtcdctlCore
 import Exports
+import KeyTools
 import MVCC
+import TextFormats
 
 /// Decides whether a quota that is about to be set may not be the one that was meant. A quota is often set before its prefix has keys, so only a
 /// wildcard or a list is refused. The user need not be allowed to read any key.

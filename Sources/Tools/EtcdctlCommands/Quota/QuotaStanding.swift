@@ -2,8 +2,9 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdWire
-import EtcdctlCore
+import KeyTools
 import MVCC
+import TextFormats
 
 /// One quota with the usage of its prefix, and how they are printed.
 struct QuotaStanding {

@@ -3,9 +3,10 @@ import Doctor
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
-import EtcdctlCore
+import KeyTools
+import TextFormats
 
 /// Calls sitepb.Sites at single members: the given endpoints, and those that the members advertise. It never logs in, because that needs a quorum.
 final class SiteClient {

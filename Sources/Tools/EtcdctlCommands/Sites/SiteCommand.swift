@@ -1,9 +1,9 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
-import EtcdctlCore
+import KeyTools
 
 /// The members decide each step. These commands find one to ask, repeat the question, and tell the operator.
 enum SiteCommand {

@@ -1,10 +1,10 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
-import EtcdctlCore
 import Exports
+import KeyTools
 
 /// The way back after a takeover. Decides whose writes are saved, and that no member rejoins before the file is durable.
 struct SiteRejoin {

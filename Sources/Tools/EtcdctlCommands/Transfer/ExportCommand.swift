@@ -1,11 +1,12 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
-import EtcdctlCore
 import Exports
 import Glibc
+import KeyTools
+import TextFormats
 
 /// Writes the keys of one revision as text. Decides that only a complete export gets its closing brackets, and a file its name.
 enum ExportCommand {

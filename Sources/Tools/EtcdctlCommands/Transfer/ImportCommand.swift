@@ -1,8 +1,8 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
-import EtcdctlCore
 import Exports
+import KeyTools
 
 /// Writes the keys of an export. `ImportPlace` decides under which prefix they go, and `ImportFileCheck` whether the file can be trusted.
 enum ImportCommand {

@@ -1,6 +1,6 @@
 import CommandLine
 import EtcdClientCore
-import EtcdctlCore
+import KeyTools
 
 extension PatientClient {
     convenience init(_ context: CommandContext) throws(ExitError) {

@@ -3,8 +3,8 @@ import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
 import EtcdWire
-import EtcdctlCore
 import Exports
+import KeyTools
 
 /// Shows a `KeyPlan`, has it written, and tells how that ended. Decides the output and the exit status that `import` and `undo` share.
 /// Values are never shown.

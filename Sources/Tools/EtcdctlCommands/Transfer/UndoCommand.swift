@@ -2,8 +2,9 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdWire
-import EtcdctlCore
+import KeyTools
 import Offline
+import TextFormats
 
 /// Makes the keys under a prefix what they were. Decides where the earlier state is read, and asks before it writes.
 ///

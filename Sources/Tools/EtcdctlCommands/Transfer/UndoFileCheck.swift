@@ -1,7 +1,7 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
-import EtcdctlCore
+import KeyTools
 import Offline
 
 /// Decides whether the file of `undo --from` may not be what the user takes it for. That is a warning for one who sees the preview first, and

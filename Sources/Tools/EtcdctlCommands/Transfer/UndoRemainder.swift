@@ -1,8 +1,8 @@
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
-import EtcdctlCore
+import EtcdSystem
 import Exports
+import KeyTools
 
 /// Decides how an undo from the history can go on after it has stopped halfway. Once its revision is compacted, the plan may hold the last copy of
 /// the values, so they are saved as an export.

@@ -2,8 +2,9 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdWire
-import EtcdctlCore
 import Exports
+import KeyTools
+import TextFormats
 
 /// Decides whether the arguments of `undo` may not select what the user meant: nothing at all, or the neighbours of a prefix.
 /// Requires the selection to have seen the keys.

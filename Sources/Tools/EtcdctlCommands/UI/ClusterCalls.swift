@@ -1,9 +1,9 @@
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
-import EtcdctlCore
+import KeyTools
 import Service
 
 /// Makes the console's calls at a cluster: with the token of the page's login if it has one, and else as etcdctl's own user or certificate.

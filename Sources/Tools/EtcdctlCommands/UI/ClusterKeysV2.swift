@@ -1,7 +1,8 @@
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 
 /// Passes the console's requests for v2 keys on to the first endpoint that takes a connection. Without the page's own login they carry that of
 /// `--user`. Loop's thread.

@@ -1,9 +1,9 @@
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
-import EtcdctlCore
+import KeyTools
 import Synchronization
 
 /// Answers the usage calls for members that lack them, from paged ranges (`UsageSource`). Each call has a thread and a client of its own, and stops

@@ -2,9 +2,9 @@ import APIV2
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
-import EtcdctlCore
+import KeyTools
 import MVCC
 import Offline
 import Service

@@ -4,12 +4,14 @@ import Console
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import EtcdWire
-import EtcdctlCore
 import Gateway
 import Glibc
+import KeyTools
 import Offline
+import TextFormats
 
 /// `etcdctl ui`: the console on loopback, for a cluster or for a file.
 ///

@@ -1,8 +1,8 @@
-import CommandLine
 import Doctor
 import EtcdBase
 import EtcdWire
-import EtcdctlCore
+import KeyTools
+import TextFormats
 
 /// How `etcdctl top` prints the sums.
 extension SummedTraffic {

@@ -1,8 +1,9 @@
 import CommandLine
 import EtcdBase
 import EtcdWire
-import EtcdctlCore
+import KeyTools
 import MVCC
+import TextFormats
 
 /// What `du`, `find` and `top` have in common: their flags.
 extension CommandContext {

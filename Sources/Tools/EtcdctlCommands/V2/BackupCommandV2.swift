@@ -1,7 +1,7 @@
 import CommandLine
 import EtcdBase
-import EtcdctlCore
 import EtcdutlCommands
+import KeyTools
 import Offline
 
 /// `ETCDCTL_API=2 etcdctl backup`: the same as `etcdutl backup`.

@@ -1,9 +1,10 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
-import EtcdctlCore
+import KeyTools
+import TextFormats
 
 /// The members and their health.
 enum ClusterCommandsV2 {
@@ -36,7 +37,7 @@ enum ClusterCommandsV2 {
     }
 
     /// By the first of its addresses that answers.
-    private static func isHealthy(_ member: MemberV2, _ context: ContextV2, _ client: KeysClient) -> Bool {
+    private static func isHealthy(_ member: MemberDescription, _ context: ContextV2, _ client: KeysClient) -> Bool {
         guard !member.clientURLs.isEmpty else {
             Terminal.print("member \(member.id) is unreachable: no available published client urls\n")
             return false

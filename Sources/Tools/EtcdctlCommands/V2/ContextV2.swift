@@ -1,8 +1,11 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
-import EtcdctlCore
+import EtcdNetwork
+import EtcdSystem
+import EtcdWire
+import KeyTools
+import TextFormats
 
 /// One run of a command for the v2 API: its flags, the environment, and the client.
 final class ContextV2 {

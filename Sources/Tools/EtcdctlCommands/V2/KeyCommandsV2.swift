@@ -1,6 +1,6 @@
 import CommandLine
 import EtcdClientCore
-import EtcdctlCore
+import KeyTools
 
 /// Reading and writing keys and directories.
 enum KeyCommandsV2 {

@@ -1,5 +1,5 @@
 import CommandLine
-import EtcdctlCore
+import KeyTools
 
 /// `etcdctl` with `ETCDCTL_API=2`: the commands for the v2 API, with the words, outputs and exit statuses that they had (ctl-v2.tsv).
 enum ProgramV2 {

@@ -2,7 +2,7 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdWire
-import EtcdctlCore
+import KeyTools
 
 /// Roles of the v2 API: which keys their users may read and write.
 enum RoleCommandsV2 {

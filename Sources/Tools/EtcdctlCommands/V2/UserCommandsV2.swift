@@ -2,7 +2,7 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdWire
-import EtcdctlCore
+import KeyTools
 
 /// Users of the v2 API, and whether it asks for them.
 enum UserCommandsV2 {

@@ -1,9 +1,9 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
-import EtcdctlCore
+import EtcdSystem
 import Glibc
+import KeyTools
 
 /// Waiting for changes of keys.
 enum WatchCommandsV2 {

@@ -1,9 +1,10 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
-import EtcdctlCore
+import KeyTools
+import TextFormats
 
 enum WatchCommand {
     static var command: Command {

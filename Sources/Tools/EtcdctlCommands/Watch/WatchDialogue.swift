@@ -1,8 +1,9 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
-import EtcdctlCore
+import EtcdSystem
+import KeyTools
+import TextFormats
 
 /// `watch -i`: each line begins a watch or requests a progress notification; events are printed when they arrive.
 final class WatchDialogue: EventHandler {

@@ -1,9 +1,8 @@
-import Cluster
-import CommandLine
 import DataFiles
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
+import Membership
 import Storage
 
 /// Describes a snapshot or a copy of a member's data, so that an operator can notice a wrong one.

@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import MVCC
 
 /// Numbers keys from 0 in the order in which they are met, and sorts them. A key costs its own bytes and about 24 more.

@@ -1,7 +1,7 @@
 import CommandLine
 import DataFiles
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// Decides which files a user means by a path: a data directory, its folder `member`, `snap` or `wal`, or a single file.
 package struct StoredFiles {

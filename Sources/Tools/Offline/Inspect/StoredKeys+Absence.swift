@@ -1,5 +1,5 @@
-import CommandLine
 import EtcdBase
+import TextFormats
 
 /// Why a key or a prefix that a user has typed selects nothing.
 extension StoredKeys {

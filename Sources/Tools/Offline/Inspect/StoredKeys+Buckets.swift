@@ -1,6 +1,6 @@
-import Cluster
 import EtcdBase
 import EtcdWire
+import Membership
 import Storage
 
 /// What a database holds besides keys (formats.md §4.2), and how it stands to its log.

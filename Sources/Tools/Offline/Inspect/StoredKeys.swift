@@ -1,8 +1,9 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
 import Storage
+import TextFormats
 
 /// The keys of a snapshot, a backup, a database file or a stopped member, ours or Go's, at any revision that it keeps. Nothing is changed.
 ///

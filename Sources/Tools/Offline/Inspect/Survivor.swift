@@ -1,8 +1,9 @@
-import Cluster
 import DataFiles
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
+import Histories
+import Membership
 import Storage
 
 /// A stopped member as a candidate for `--force-new-cluster`: what the flag would keep of it, and what speaks against it.

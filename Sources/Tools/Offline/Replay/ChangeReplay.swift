@@ -1,5 +1,5 @@
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 
 /// Collects the changes from a snapshot's revision up to a revision or an instant, from files that may overlap. Decides which revision is the last.
 /// Takes each revision once, and refuses to go past a missing one. The rows wait in a file, so that memory is one file of changes and the leases.

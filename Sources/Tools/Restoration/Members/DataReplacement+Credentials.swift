@@ -1,6 +1,6 @@
 import DataFiles
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import MemberFlags
 import Offline
 

@@ -1,11 +1,12 @@
-import Cluster
 import CommandLine
 import DataFiles
 import EtcdBase
-import EtcdPlatform
-import MemberFlags
-import Offline
+import EtcdSystem
 import EtcdWire
+import Histories
+import MemberFlags
+import Membership
+import Offline
 import StateMachine
 
 /// Where the new data of a whole cluster comes from.

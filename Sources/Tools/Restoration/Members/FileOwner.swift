@@ -1,6 +1,5 @@
-import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Glibc
 import Offline
 

@@ -1,6 +1,7 @@
-import Cluster
 import EtcdBase
 import EtcdWire
+import Histories
+import Membership
 
 // The rules of the module `Cluster`, for tools that use the client library. Both modules have a type `ClusterMember`, so no file imports both.
 

@@ -1,8 +1,8 @@
-import CommandLine
 import DataFiles
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import Offline
+import TextFormats
 
 /// The copies that restores have kept in the members' data directories.
 extension MemberDirectories {

@@ -1,9 +1,11 @@
-import Cluster
 import CommandLine
 import DataFiles
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
+import Histories
+import Membership
 import Offline
+import TextFormats
 
 extension DataSummary {
     /// A sentence that says whether the data comes from the cluster in `directories`.

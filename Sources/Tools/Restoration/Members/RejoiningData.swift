@@ -1,8 +1,7 @@
-import Cluster
-import CommandLine
 import DataFiles
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
+import Membership
 import Offline
 import StateMachine
 import Storage

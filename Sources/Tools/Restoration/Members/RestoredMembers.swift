@@ -1,8 +1,7 @@
-import Cluster
-import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import MemberFlags
+import Membership
 import Offline
 
 /// The voters and learners of a cluster that `etcd-admin restore` creates.

@@ -1,12 +1,13 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
-import EtcdctlCore
+import KeyTools
 import MemberFlags
 import Offline
 import Restoration
+import TextFormats
 
 /// `etcd-admin add-application`: a user with a role for one prefix, and a folder with what the application needs to connect.
 enum ApplicationCommand {

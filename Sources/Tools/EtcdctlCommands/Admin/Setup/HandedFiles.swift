@@ -1,8 +1,8 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
-import EtcdctlCore
+import EtcdSystem
 import Glibc
+import KeyTools
 import MemberFlags
 import Offline
 import Restoration

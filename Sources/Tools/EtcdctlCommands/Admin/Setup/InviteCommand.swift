@@ -1,12 +1,13 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
+import EtcdSystem
 import EtcdWire
-import EtcdctlCore
 import Glibc
+import KeyTools
 import MemberFlags
 import Offline
 import Restoration
+import TextFormats
 
 /// `etcd-admin invite`: prints an `Invitation`. It changes nothing, and needs no quorum, so that it also works in the middle of a restore.
 enum InviteCommand {

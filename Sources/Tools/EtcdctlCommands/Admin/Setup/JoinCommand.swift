@@ -2,12 +2,14 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import EtcdWire
-import EtcdctlCore
+import KeyTools
 import MemberFlags
 import Offline
 import Restoration
+import TextFormats
 
 /// `etcd-admin join`: makes this machine a member, by an invitation or after a restore (`MachineRestore`).
 struct JoinCommand {

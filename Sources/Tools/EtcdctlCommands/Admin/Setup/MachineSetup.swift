@@ -1,7 +1,8 @@
 import CommandLine
 import EtcdBase
-import EtcdPlatform
-import EtcdctlCore
+import EtcdNetwork
+import EtcdSystem
+import KeyTools
 import MemberFlags
 import Offline
 import Restoration

@@ -1,11 +1,13 @@
 import CommandLine
 import EtcdBase
 import EtcdHTTP
-import EtcdPlatform
+import EtcdNetwork
+import EtcdSystem
 import EtcdWire
-import EtcdctlCore
+import KeyTools
 import MemberFlags
 import Offline
+import TextFormats
 
 /// `etcd-admin rotate-ca`: sends each stage of `MachineAuthorities` to all current members. A removed machine gets nothing, and is distrusted at
 /// the end.

@@ -1,2 +1,0 @@
-// `ClusterCore` is the optimized part of this module.
-@_exported import ClusterCore

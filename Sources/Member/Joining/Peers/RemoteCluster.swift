@@ -1,0 +1,101 @@
+import CommandLine
+import EtcdBase
+import EtcdSystem
+import EtcdWire
+import MemberFlags
+import Membership
+import Service
+
+/// The list of members and the versions that running members report.
+package struct RemoteCluster: Equatable {
+    package var id: ClusterID
+    /// Ascending by id.
+    package var members: [ClusterMember]
+
+    package subscript(id: MemberID) -> ClusterMember? { members.first { $0.id == id } }
+
+    /// Asks the addresses in turn until one gives a list. One that has not `count` members may be of a member that is behind, and is the last resort.
+    package static func fetch(
+        from urls: [String], expecting count: Int? = nil, through peers: some RemotePeers, timeout: Interval, logger: Logger?
+    ) throws(StartError) -> RemoteCluster {
+        var failures: [String] = []
+        var unexpected: RemoteCluster?
+        for url in urls {
+            switch ask(url, peers, timeout) {
+            case .success(let cluster):
+                guard !cluster.members.isEmpty else {
+                    throw StartError("failed to get raft cluster member(s) from the given URLs: \(url) answers with an empty list")
+                }
+                if count == nil || cluster.members.count == count { return cluster }
+                unexpected = unexpected ?? cluster
+            case .failure(let failure):
+                logger?.warn("failed to get cluster response", ["address": .string(url + "/members"), "error": .string("\(failure)")])
+                failures.append("\(url): \(failure)")
+            }
+        }
+        if let unexpected { return unexpected }
+        throw StartError("could not retrieve cluster information from the given URLs" + explanation(failures))
+    }
+
+    /// The cluster that these flags join, if it lists a member at their address that has never started.
+    package static func awaiting(_ flags: EtcdConfiguration, _ peers: some RemotePeers) -> RemoteCluster? {
+        guard flags.initialClusterState == .existing, let listed = try? InitialCluster(flags),
+            let cluster = try? fetch(from: listed.otherURLs, through: peers, timeout: flags.peerDialTimeout, logger: nil)
+        else { return nil }
+        return cluster.members.contains { !$0.isStarted && !Set($0.peerURLs).isDisjoint(with: listed.me.peerURLs) } ? cluster : nil
+    }
+
+    /// What the layer that failed has said for each address, to be appended to a sentence.
+    static func explanation(_ failures: [String]) -> String { failures.isEmpty ? "" : " (\(failures.joined(separator: "; ")))" }
+
+    /// Why a member without data must not start, if another process answers at its own address. It does not listen there yet.
+    package static func twin(at urls: [String], _ peers: some RemotePeers) -> String? {
+        guard let url = urls.first(where: { (try? ask($0, peers, .seconds(1)).get()) != nil }) else { return nil }
+        return "a running member answers at \(url), the address of this one, and must not be removed. Check --name and "
+            + "--initial-advertise-peer-urls, and what the address resolves to"
+    }
+
+    package static func ask(_ url: String, _ peers: some RemotePeers, _ timeout: Interval) -> Result<RemoteCluster, RemoteFailure> {
+        read(peers.get("/members", at: url, timeout: timeout))
+    }
+
+    static func read(_ outcome: Result<RemoteAnswer, RemoteFailure>) -> Result<RemoteCluster, RemoteFailure> {
+        switch outcome {
+        case .failure(let failure): return .failure(failure)
+        case .success(let answer):
+            guard answer.status == 200 else { return .failure(RemoteFailure(description: "HTTP status \(answer.status)\(answer.proxyNote)")) }
+            guard let id = answer.clusterID else { return .failure(RemoteFailure(description: "no cluster id in the answer\(answer.proxyNote)")) }
+            do throws(JSONError) {
+                return .success(RemoteCluster(id: id, members: try [ClusterMember](membersJSON: answer.body.span)))
+            } catch {
+                return .failure(RemoteFailure(description: "the list of members cannot be read: \(error)"))
+            }
+        }
+    }
+}
+
+/// The body of GET /version.
+package struct RemoteVersion: Equatable {
+    var server = ""
+    package var cluster = ""
+
+    package init(json text: RawSpan) throws(JSONError) {
+        var reader = try JSONReader(text)
+        try reader.open()
+        var seen: UInt64 = 0
+        while let field = try reader.next("etcdserver,etcdcluster", &seen) {
+            let value = try reader.string() ?? ""
+            if field == 0 { server = value } else { cluster = value }
+        }
+    }
+}
+
+extension Release {
+    /// `etcd` as members compare it.
+    package static let etcdVersion = Version(etcd)!
+}
+
+extension EtcdConfiguration {
+    /// The time that upstream etcd allows for connecting to a peer.
+    package var peerDialTimeout: Interval { .seconds(1) + electionTimeout }
+}

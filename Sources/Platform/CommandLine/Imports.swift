@@ -1,2 +1,0 @@
-// `TextIO` is the optimized part of this module.
-@_exported import TextIO

@@ -1,2 +1,0 @@
-// `EtcdPlatformCore` is the optimized part of this module.
-@_exported import EtcdPlatformCore

@@ -1,2 +1,0 @@
-// `ProxySetup` is the part of this module that a release does not optimize.
-@_exported import ProxySetup

@@ -1,0 +1,124 @@
+import CommandLine
+import EtcdBase
+import EtcdWire
+import TextFormats
+
+/// How results are printed.
+package enum OutputFormat: String, Sendable {
+    case simple, table, fields, json, protobuf
+}
+
+/// Prints results in the chosen format. A command passes a closure for each format that it supports; any other format ends the
+/// tool, after the operation was done (pitfall 15).
+package struct Output: Sendable {
+    package let format: OutputFormat
+    /// Prints keys and values as \x66\x6f\x6f in the simple format, and ids as hexadecimal texts in JSON and, from 3.6 on, in fields.
+    package let isHex: Bool
+
+    package init(format: OutputFormat, isHex: Bool) {
+        self.format = format
+        self.isHex = isHex
+    }
+
+    package func print<M: WireMessage>(
+        _ message: M, simple: () -> [UInt8], fields: (() -> String)? = nil, table: (() -> TextTable)? = nil, json: (() -> [UInt8])? = nil,
+        protobuf: (() -> [UInt8])? = nil, ids: HexIdentifiers = .members
+    ) throws(ExitError) {
+        switch format {
+        case .simple: Terminal.print(simple())
+        case .fields:
+            guard let fields else { throw unsupported }
+            printFields(fields(), ids)
+        case .table:
+            guard let table else { throw unsupported }
+            Terminal.print(table().text)
+        case .json: printJSON(json?() ?? Output.json(message), ids)
+        case .protobuf: Terminal.print(protobuf?() ?? message.encoded().array)
+        }
+        try StandardStreams.checkOutput()
+    }
+
+    /// Prints a result that is not a single message.
+    package func print(simple: () -> String, fields: () -> String, table: () -> TextTable, json: () -> [UInt8]) throws(ExitError) {
+        switch format {
+        case .simple: Terminal.print(simple())
+        case .fields: printFields(fields(), .members)
+        case .table: Terminal.print(table().text)
+        case .json: printJSON(json(), .members)
+        case .protobuf: throw unsupported
+        }
+    }
+
+    private func printFields(_ text: String, _ ids: HexIdentifiers) {
+        Terminal.print(isHex && OutputVersion.current >= .v36 ? ids.rewrite(fields: text) : text)
+    }
+
+    private func printJSON(_ json: [UInt8], _ ids: HexIdentifiers) { Terminal.print((isHex ? ids.rewrite(json) : json) + [UInt8(ascii: "\n")]) }
+
+    package var unsupported: ExitError { .feature("\(format.rawValue) not supported as output format") }
+
+    package static func json<M: WireMessage>(_ message: M) -> [UInt8] { json { $0.value(message) } }
+
+    package static func json(_ write: (inout JSONWriter) -> Void) -> [UInt8] {
+        var writer = JSONWriter(.go)
+        write(&writer)
+        return writer.text
+    }
+
+    /// A list with an object for each row.
+    package static func jsonList<Row>(_ rows: [Row], _ write: (Row, inout JSONWriter) -> Void) -> [UInt8] {
+        json { $0.list(rows, write) }
+    }
+
+    package static func table(_ titles: [String], _ rows: [[String]]) -> TextTable {
+        var table = TextTable(titles, style: OutputVersion.current.tableStyle)
+        for row in rows { table.append(row) }
+        return table
+    }
+
+    // MARK: Pieces that several commands print
+
+    /// The lines for a key and its value. They are bytes, because keys and values need not be text.
+    package func pair(_ pair: Mvccpb.KeyValue, keyOnly: Bool = false, valueOnly: Bool = false) -> [UInt8] {
+        let feed = [UInt8(ascii: "\n")]
+        let key = isHex ? Array(GoText.hexBytes(pair.key).utf8) : pair.key
+        let value = isHex ? Array(GoText.hexBytes(pair.value).utf8) : pair.value
+        if valueOnly { return value + feed }
+        return key + feed + (keyOnly ? [] : value) + feed
+    }
+
+    package func pairs(_ pairs: [Mvccpb.KeyValue], keyOnly: Bool = false, valueOnly: Bool = false) -> [UInt8] {
+        var text: [UInt8] = []
+        for item in pairs { text += pair(item, keyOnly: keyOnly, valueOnly: valueOnly) }
+        return text
+    }
+
+    package static func fields(_ prefix: String, _ pairs: [Mvccpb.KeyValue]) -> String { pairs.map { fields(prefix, $0) }.joined() }
+
+    package static func fields(_ header: Etcdserverpb.ResponseHeader?) -> String {
+        let header = header ?? .init()
+        let revision = header.revision > 0 || OutputVersion.current == .v35 ? "\"Revision\" : \(header.revision)\n" : ""
+        return "\"ClusterID\" : \(header.clusterID)\n\"MemberID\" : \(header.memberID)\n\(revision)\"RaftTerm\" : \(header.raftTerm)\n"
+    }
+
+    package static func fields(_ prefix: String, _ pair: Mvccpb.KeyValue) -> String {
+        """
+        "\(prefix)Key" : \(GoText.quote(pair.key))
+        "\(prefix)CreateRevision" : \(pair.createRevision)
+        "\(prefix)ModRevision" : \(pair.modRevision)
+        "\(prefix)Version" : \(pair.version)
+        "\(prefix)Value" : \(GoText.quote(pair.value))
+        "\(prefix)Lease" : \(pair.lease)
+
+        """
+    }
+
+    /// Writes the header's fields into an object that is already open, without those that are zero.
+    package static func members(_ header: Etcdserverpb.ResponseHeader?, _ json: inout JSONWriter) {
+        let header = header ?? .init()
+        json.field("cluster_id", uint64: header.clusterID)
+        json.field("member_id", uint64: header.memberID)
+        json.field("revision", int64: header.revision)
+        json.field("raft_term", uint64: header.raftTerm)
+    }
+}

@@ -29,7 +29,7 @@ struct ExportScanner {
     // MARK: Bytes
 
     private mutating func peek() throws(ExitError) -> UInt8? {
-        if position == piece.count { (piece, position) = (try input.next(), 0) }
+        if position == piece.count { (piece, position) = (try input.next { [name, line] in Self.fault(name, line: line, $0) }, 0) }
         return position < piece.count ? piece[position] : nil
     }
 

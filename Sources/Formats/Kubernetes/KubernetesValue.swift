@@ -11,7 +11,6 @@ package struct KubernetesValue {
 
     private static let encryptedPrefix = Array("k8s:enc:".utf8)
     private static let secretsFolder = Array("/secrets/".utf8)
-    private static let byteOrderMark: [UInt8] = [0xEF, 0xBB, 0xBF]
     private static let versionName = Array("apiVersion".utf8)
 
     /// Printable text. Those of an encrypted or damaged value come from its key.
@@ -28,7 +27,7 @@ package struct KubernetesValue {
 
     /// Nil if it is no value of Kubernetes.
     package init?(key: [UInt8], value stored: [UInt8]) {
-        let value = stored.starts(with: Self.byteOrderMark) ? Array(stored.dropFirst(3)) : stored
+        let value = stored.withoutByteOrderMark
         let (mentionsFolder, mentionsKind) = (key.has(Self.secretsFolder), SecretMask.mentionsKind(value))
         var isOtherSecret: Bool { (mentionsFolder && !value.isEmpty && KubernetesKey(key).isSecret) || (mentionsKind && SecretMask.hasSecret(value)) }
         guard let format = Self.encoding(of: value, mentionsKind: mentionsKind) ?? (isOtherSecret ? .unknown : nil) else { return nil }

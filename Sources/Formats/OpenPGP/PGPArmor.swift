@@ -4,8 +4,8 @@ import EtcdBase
 enum PGPArmor {
     /// The packets of all blocks in the file, or the file itself if it is binary.
     static func packets(in file: [UInt8]) throws(OpenPGPError) -> [UInt8] {
-        // Without NUL and bytes outside ASCII, the file reads the same in UTF-16 and with a byte order mark.
-        let lines = file.filter { $0 != 0 && $0 != 0x09 && $0 != 0x20 && $0 < 0x80 }.split { $0 == 0x0A || $0 == 0x0D }
+        let text: Result<[UInt8], TextEncoding.Fault> = Result { () throws(TextEncoding.Fault) in try TextEncoding.utf8(ofFile: file) }
+        let lines = ((try? text.get()) ?? []).filter { $0 != 0x09 && $0 != 0x20 && $0 < 0x80 }.split { $0 == 0x0A || $0 == 0x0D }
         var rest = lines[...]
         var packets: [UInt8]?
         while let begin = rest.firstIndex(where: { $0.starts(with: "-----BEGINPGP".utf8) }) {
@@ -17,6 +17,7 @@ enum PGPArmor {
         }
         if let packets { return packets }
         guard file.first ?? 0 >= 0x80 else {
+            if case .failure(let fault) = text { throw OpenPGPError("the keyring is not binary, and \(fault)") }
             throw OpenPGPError("the keyring is not an OpenPGP keyring; make one with gpg --armor --export-secret-keys")
         }
         return file

@@ -1,3 +1,5 @@
+import EtcdBase
+
 /// A position in the text of a TOML file, and the reading of what lies between keys and values. All line ends are LF by now.
 struct TOMLScanner {
     let text: [UInt8]
@@ -6,25 +8,10 @@ struct TOMLScanner {
 
     /// Takes UTF-8 with or without a byte order mark and UTF-16 with one, and lines that end in LF, CR LF or CR.
     init(_ file: [UInt8]) throws(TOMLError) {
-        let bytes = try Self.utf8(of: file)
-        var text: [UInt8] = []
-        var previous: UInt8 = 0
-        for byte in bytes.dropFirst(bytes.starts(with: [0xEF, 0xBB, 0xBF]) ? 3 : 0) {
-            if byte != 0x0A || previous != 0x0D { text.append(byte == 0x0D ? 0x0A : byte) }
-            previous = byte
-        }
-        self.text = text
-        if let zero = text.firstIndex(of: 0) { throw error("the file has a NUL byte; save it as UTF-8 text", at: zero) }
-    }
-
-    private static func utf8(of file: [UInt8]) throws(TOMLError) -> [UInt8] {
-        guard file.starts(with: [0xFF, 0xFE]) || file.starts(with: [0xFE, 0xFF]) else { return file }
-        let high = file[0] == 0xFF ? 1 : 0
-        let units = (0..<file.count / 2).map { UInt16(file[2 * $0 + high]) << 8 | UInt16(file[2 * $0 + 1 - high]) }
-        guard file.count.isMultiple(of: 2), let text = String(validating: units, as: UTF16.self) else {
-            throw TOMLError(line: 1, column: 1, message: "the file begins like UTF-16 but is not valid UTF-16; save it as UTF-8 text")
-        }
-        return Array(text.utf8)
+        var (bytes, fault): ([UInt8], String?) = ([], nil)
+        do { bytes = try TextEncoding.utf8(ofFile: file) } catch { (bytes, fault) = (error.before, error.description) }
+        text = bytes.indices.compactMap { bytes[$0] == 0x0D ? 0x0A : bytes[$0] == 0x0A && $0 > 0 && bytes[$0 - 1] == 0x0D ? nil : bytes[$0] }
+        if let fault { throw error(fault, at: text.count) }
     }
 
     /// The next byte, as a character so that it can be compared with literals.

@@ -32,7 +32,7 @@ struct ResourceChecks {
     private func mockData() throws(StartError) -> KeysReading? {
         guard let path = settings.mockDataFile else { return nil }
         do {
-            let text = Array(try Files.read(path, bytesMax: 64 << 20).array.trimmingPrefix([0xEF, 0xBB, 0xBF]))
+            let text = try TextEncoding.utf8(ofFile: Files.read(path, bytesMax: 64 << 20).array)
             return KeysReading(entries: try JSONTree.entries(Bytes(text), at: KeysPath("/")))
         } catch { throw StartError("--mock-data \(path): \(error)") }
     }

@@ -77,7 +77,7 @@ final class Rendering {
             let reason = isLarge ? "it is larger than the limit of \(TemplateLimits.sourceBytesMax >> 20) MiB" : error.reason
             throw TemplateFailure("\(label()): cannot read the template in \(directory): \(reason)", isInFile: true)
         }
-        guard source.starts(with: [0xFF, 0xFE]) || source.starts(with: [0xFE, 0xFF]) else { return source }
+        guard TextEncoding(of: source).isUTF16 else { return source }
         throw TemplateFailure("\(file):1:1: the template is in UTF-16; save it as UTF-8", isInFile: true)
     }
 

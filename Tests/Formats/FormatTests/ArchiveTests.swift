@@ -104,7 +104,7 @@ import Testing
             let text = "# 上 made today\r\n\r\n  \"\(key)\"\u{A0} # ours\r\n"
             return [
                 bytes(key), bytes(text), bytes("\u{FEFF}" + text), utf16(text, isLittleEndian: true), utf16(text, isLittleEndian: false),
-                Array(utf16(text, isLittleEndian: true).dropFirst(2)), bytes("#\r\(key)\r"), bytes("Public key: \(Self.recipient)\n\(key)"),
+                bytes("#\r\(key)\r"), bytes("Public key: \(Self.recipient)\n\(key)"),
             ]
         }
         for text in variants(Self.recipient) { #expect(try AgeRecipient.parse(text, source: "f").map(\.description) == [Self.recipient]) }

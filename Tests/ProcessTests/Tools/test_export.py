@@ -62,7 +62,7 @@ SAVED = {
     "as it is": TEXT.encode(),
     "Notepad": b"\xef\xbb\xbf" + TEXT.rstrip().replace("\n", "\r\n").encode(),
     "PowerShell": TEXT.replace("\n", "\r\n").encode("utf-16"),
-    "UTF-16 BE without a mark": TEXT.encode("utf-16-be"),
+    "UTF-16 BE": ("\ufeff" + TEXT).encode("utf-16-be"),
     "CR": TEXT.replace("\n", "\r").encode(),
     "one line of ASCII": json.dumps(json.loads(TEXT)).replace("/", "\\/").encode(),
     "sorted and indented": json.dumps(json.loads(TEXT), indent="\t", sort_keys=True, ensure_ascii=False).encode(),
@@ -76,6 +76,11 @@ SAVED = {
 def test_an_export_is_read_however_it_was_saved(store, how):
     store.run("import", "-", stdin=SAVED[how])
     assert store.pairs == PAIRS and store.leases[b"/app/leased"] == LEASE
+
+
+@pytest.mark.parametrize("encoding", ["utf-16-le", "utf-16-be"])
+def test_utf_16_without_a_mark_is_not_guessed(store, encoding):
+    assert "save it as UTF-8" in store.run("import", "-", stdin=TEXT.encode(encoding), status=3)
 
 
 @pytest.mark.parametrize("old, new, line, words", [

@@ -40,8 +40,7 @@ package struct QuotaRule: Equatable, Sendable {
 
     /// Returns what is wrong with a text that is valid JSON.
     private mutating func read(_ value: RawSpan) throws(JSONError) -> String? {
-        let hasByteOrderMark = value.array.starts(with: [0xEF, 0xBB, 0xBF])
-        var reader = try JSONReader(value, from: hasByteOrderMark ? 3 : 0)
+        var reader = try JSONReader(value, from: TextEncoding(of: value.array) == .markedUTF8 ? 3 : 0)
         guard reader.upcoming() == UInt8(ascii: "{") else { return "the value is no JSON object" }
         try reader.open()
         while let name = try reader.nextMember() {

@@ -9,7 +9,7 @@ enum AgeArmor {
     private static let blankLinesMax = 100
 
     static func begins(_ head: [UInt8]) -> Bool {
-        head.dropFirst(head.starts(with: [0xEF, 0xBB, 0xBF]) ? 3 : 0).drop(while: isBlank).starts(with: first)
+        head.withoutByteOrderMark.drop(while: isBlank).starts(with: first)
     }
 
     /// Requires that the input `begins` with armor.

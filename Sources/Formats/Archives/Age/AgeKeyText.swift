@@ -1,5 +1,7 @@
-/// Finds the keys in a text as people save or paste it: UTF-8 or UTF-16, with or without a byte order mark, with any line ends, comments, blank
-/// lines and quotes, and with several keys in a line. It does not check them.
+import EtcdBase
+
+/// Finds the keys in a text as people save or paste it: with any line ends, comments, blank lines and quotes, and with several keys in a line.
+/// It does not check them.
 enum AgeKeyText {
     struct Word {
         /// In lower case, with `?` for what is not printable ASCII.
@@ -15,7 +17,9 @@ enum AgeKeyText {
 
     static func words(_ text: [UInt8], source: String) throws(ArchiveError) -> [Word] {
         guard text.count <= bytesMax else { throw tooLarge(source) }
-        let lines = ascii(text).split(separator: 0x0A, omittingEmptySubsequences: false)
+        let utf8: [UInt8]
+        do { utf8 = try TextEncoding.utf8(ofFile: text) } catch { throw ArchiveError("\(source): \(error)") }
+        let lines = ascii(utf8).split(separator: 0x0A, omittingEmptySubsequences: false)
         let isOneLine = lines.count { !$0.isEmpty } == 1
         var words: [Word] = []
         for (index, line) in lines.enumerated() {
@@ -52,7 +56,7 @@ enum AgeKeyText {
     /// Lower case, with line feeds for line ends and spaces for all that separates keys.
     private static func ascii(_ text: [UInt8]) -> [UInt8] {
         var (bytes, previous) = ([UInt8](), UInt32(0))
-        for scalar in decoded(text).unicodeScalars.lazy.map(\.value) {
+        for scalar in String(decoding: text, as: UTF8.self).unicodeScalars.lazy.map(\.value) {
             switch scalar {
             case 0x0A where previous == 0x0D: break
             case 0x0A, 0x0D: bytes.append(0x0A)
@@ -63,14 +67,6 @@ enum AgeKeyText {
             previous = scalar
         }
         return bytes
-    }
-
-    private static func decoded(_ text: [UInt8]) -> String {
-        guard text.count >= 2 else { return String(decoding: text, as: UTF8.self) }
-        let isLittleEndian = text.starts(with: [0xFF, 0xFE]) || text[1] == 0
-        guard isLittleEndian || text.starts(with: [0xFE, 0xFF]) || text[0] == 0 else { return String(decoding: text, as: UTF8.self) }
-        let units = stride(from: 0, to: text.count - 1, by: 2).map { UInt16(text[$0]) << 8 | UInt16(text[$0 + 1]) }
-        return String(decoding: units.map { isLittleEndian ? $0.byteSwapped : $0 }, as: UTF16.self)
     }
 
     private static func lowercased(_ byte: UInt8) -> UInt8 { (0x41...0x5A).contains(byte) ? byte | 0x20 : byte }

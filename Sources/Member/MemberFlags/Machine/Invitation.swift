@@ -62,8 +62,7 @@ package struct Invitation: Sendable {
         guard let certificate = found.first, let terms = Terms(certificate.owner), let authority, authority.text != certificate.certificateText,
             let urls = try? TransportURL.list([String: String](labelledIn: lines)["members"] ?? ""), !urls.isEmpty, urls.allSatisfy(\.isTLS)
         else {
-            let cause: String = text.utf8.contains(0) ? "has NUL bytes, as UTF-16 has; save it as UTF-8 text" : "is no complete invitation"
-            throw UsageError("\(source) \(cause). To get one, run on a member's machine: etcd-admin invite NAME ADDRESS > FILE")
+            throw UsageError("\(source) is no complete invitation. To get one, run on a member's machine: etcd-admin invite NAME ADDRESS > FILE")
         }
         (self.terms, peerURLs, self.authority, self.certificate) = (terms, urls, authority.text, certificate)
     }

@@ -96,7 +96,7 @@ package struct MachineSettings: Sendable, Equatable {
 extension [String: String] {
     /// From the lines of the form `label: value`. Other lines are left out, because a terminal or a mail may have added them.
     package init(labelledIn text: String) {
-        let lines: [[Substring]] = text.trimmingPrefix("\u{FEFF}").split(whereSeparator: \.isNewline).map { $0.split(separator: ":", maxSplits: 1) }
+        let lines: [[Substring]] = text.split(whereSeparator: \.isNewline).map { $0.split(separator: ":", maxSplits: 1) }
         self.init(lines.filter { $0.count == 2 }.map { ($0[0].withoutOuterWhitespace, $0[1].withoutOuterWhitespace) }) { $1 }
     }
 }

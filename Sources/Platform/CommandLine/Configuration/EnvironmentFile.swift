@@ -1,3 +1,5 @@
+import EtcdBase
+
 /// Variables from a file, read as systemd reads `EnvironmentFile=` (systemd.exec(5)).
 ///
 /// The program reads it itself, so that it can read it again while it runs. Beyond systemd it accepts a byte order mark, `export`
@@ -17,9 +19,10 @@ struct EnvironmentFile {
 
     init(path: String) throws(UsageError) {
         let bytes = try SettingsFile.read(path, "environment file")
+        // systemd and Compose, which read the same files, know no UTF-16.
         guard !bytes.contains(0) else { throw UsageError("the environment file \(path) has NUL bytes, as UTF-16 has; save it as UTF-8 text") }
         self.path = path
-        rest = bytes.dropFirst(bytes.starts(with: [0xEF, 0xBB, 0xBF]) ? 3 : 0)
+        rest = bytes.withoutByteOrderMark[...]
         while true {
             _ = take { $0.isBlank || $0.isLineEnd }
             guard let first = rest.first else { return }

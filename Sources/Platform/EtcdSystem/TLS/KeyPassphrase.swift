@@ -62,7 +62,7 @@ package enum KeyPassphrase {
 
     /// The line without what an editor adds unseen, then without outer blanks, then as it is: `openssl -passout file:` takes it so.
     private static func readings(of line: [UInt8]) -> [[UInt8]] {
-        var seen = line.dropFirst(line.starts(with: [0xEF, 0xBB, 0xBF]) ? 3 : 0)
+        var seen = line.withoutByteOrderMark[...]
         while seen.last == UInt8(ascii: "\r") { seen = seen.dropLast() }
         var bare = seen.drop { $0 == 0x20 || $0 == 0x09 }
         while bare.last == 0x20 || bare.last == 0x09 { bare = bare.dropLast() }

@@ -16,7 +16,7 @@ package struct PEMSection {
         var open: PEMSection?
         var data: [UInt8] = []
         for var line in file.split(whereSeparator: { $0 == UInt8(ascii: "\n") || $0 == UInt8(ascii: "\r") }) {
-            if line.starts(with: [0xEF, 0xBB, 0xBF]) { line = line.dropFirst(3) }
+            if line.starts(with: TextEncoding.markedUTF8.mark) { line = line.dropFirst(3) }
             while let last = line.last, isBlank(last) { line = line.dropLast() }
             if let label = label(of: line, after: "-----BEGIN ") {
                 open = PEMSection(label: label)

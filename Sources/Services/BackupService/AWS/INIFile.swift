@@ -1,3 +1,5 @@
+import EtcdBase
+
 /// The sections of a file of Amazon's tools, read as Python's `configparser` does for botocore. Pure functions.
 ///
 /// Beyond botocore, it takes a byte order mark, UTF-16, and repeated sections and keys, of which the last one counts. Like Amazon's SDK for Go, it
@@ -25,7 +27,9 @@ struct INIFile {
         var found: [String: Section] = [:]
         var section: String?
         var last: (key: String, indentation: Int)?
-        let lines = Self.decoded(bytes).split(omittingEmptySubsequences: false) { $0 == "\n" || $0 == "\r" || $0 == "\r\n" }
+        let text: [UInt8]
+        do { text = try TextEncoding.utf8(ofFile: bytes) } catch { throw BackupFailure(.storage, "\(path): \(error)") }
+        let lines = String(decoding: text, as: UTF8.self).split(omittingEmptySubsequences: false) { $0 == "\n" || $0 == "\r" || $0 == "\r\n" }
         for (index, raw) in lines.enumerated() {
             let line = raw.trimmed
             guard let first = line.first, first != "#", first != ";" else { continue }
@@ -77,15 +81,6 @@ struct INIFile {
     }
 
     private static let freeTextKeys: Set = ["aws_secret_access_key", "credential_process", "web_identity_token_file", "ca_bundle"]
-
-    private static func decoded(_ bytes: [UInt8]) -> String {
-        let isLittleEndian = bytes.starts(with: [0xFF, 0xFE])
-        guard isLittleEndian || bytes.starts(with: [0xFE, 0xFF]) else {
-            return String(decoding: bytes.dropFirst(bytes.starts(with: [0xEF, 0xBB, 0xBF]) ? 3 : 0), as: UTF8.self)
-        }
-        let units = stride(from: 2, to: bytes.count - 1, by: 2).map { UInt16(bytes[$0]) << 8 | UInt16(bytes[$0 + 1]) }
-        return String(decoding: units.map { isLittleEndian ? $0.byteSwapped : $0 }, as: UTF16.self)
-    }
 }
 
 extension INIFile.Entry {

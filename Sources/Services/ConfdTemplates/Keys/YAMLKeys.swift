@@ -13,7 +13,7 @@ package enum YAMLKeys {
         let root: YAMLNode
         do throws(YAMLError) { root = try YAMLParser.parse(text) } catch {
             // YAML lacks a little of JSON, such as the two escapes for an emoji.
-            let json = Bytes(Array(text.trimmingPrefix([0xEF, 0xBB, 0xBF])))
+            let json = Bytes((try? TextEncoding.utf8(ofFile: text)) ?? [])
             guard let entries = try? JSONTree.entries(json, at: KeysPath("/"), null: nil) else {
                 // The name of an alias may be a password that lacks its quotes.
                 let reason = error.reason.contains("*") ? "an alias is unknown or too large; put a text that begins with * in quotes" : error.reason
@@ -32,8 +32,7 @@ package enum YAMLKeys {
 
     /// The line of the first `//` or `/*` in a text that is meant as JSON. YAML takes it for the beginning of a name or a part of a value.
     package static func lineOfJSONComment(in text: [UInt8], named file: String) -> Int? {
-        // Only ASCII matters, so this also drops a byte order mark and the other half of UTF-16.
-        var rest = text.filter { (1..<0x80).contains($0) }[...]
+        var rest = ((try? TextEncoding.utf8(ofFile: text)) ?? [])[...]
         let beginning = Array(rest.lazy.filter { $0 > 0x20 }.prefix(2))
         guard file.hasSuffix(".json") || ["{\"", "{/"].contains(where: { beginning.elementsEqual($0.utf8) }) else { return nil }
         var (line, last, closer) = (1, Unicode.Scalar(UInt8(0)), Unicode.Scalar?.none)

@@ -54,6 +54,7 @@ struct JoinCommand {
             bytes = (try? Files.read(file, bytesMax: bytesMax).array) ?? []
         }
         let source: String = file == "-" ? "standard input" : file
+        do { bytes = try TextEncoding.utf8(ofFile: bytes) } catch { throw .arguments("\(source): \(error)") }
         return try usage { () throws(UsageError) in try Invitation(text: String(decoding: bytes.prefix(bytesMax), as: UTF8.self), source: source) }
     }
 

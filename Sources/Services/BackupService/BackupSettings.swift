@@ -54,7 +54,7 @@ struct BackupSettings: Sendable {
     var client: ClientConfiguration {
         var client: ClientConfiguration = firstClient
         let isRegularFile: Bool = !passwordFile.isEmpty && (try? Files.kind(passwordFile)) == .file
-        let password: String? = isRegularFile ? try? Files.read(passwordFile, bytesMax: 1 << 16).string.firstLine : nil
+        let password: String? = isRegularFile ? try? Variables.password(inFile: passwordFile, namedBy: "--password-file") : nil
         if let password, !password.isEmpty { client.password = password }
         return client
     }
@@ -144,9 +144,7 @@ struct BackupSettings: Sendable {
         let passwordFile = flags.text("password-file")
         if !passwordFile.isEmpty {
             guard configuration.password.isEmpty else { throw UsageError("--password and --password-file cannot be used together", status: 2) }
-            do throws(FileError) { configuration.password = try Files.read(passwordFile, bytesMax: 1 << 16).string.firstLine } catch {
-                throw mistake("password-file", passwordFile, error.description)
-            }
+            configuration.password = try Variables.password(inFile: passwordFile, namedBy: "--password-file")
         }
         // As etcdctl takes them.
         if configuration.password.isEmpty, let colon = configuration.user.firstIndex(of: ":") {
@@ -176,9 +174,4 @@ struct BackupSettings: Sendable {
     static func mistake(_ flag: String, _ value: String, _ reason: String) -> UsageError {
         UsageError("--\(flag) is \"\(value)\": \(reason)", status: 2)
     }
-}
-
-extension String {
-    /// Files with one secret often end with a line break, and some editors begin them with a byte order mark.
-    var firstLine: String { String(trimmingPrefix("\u{FEFF}").prefix { !$0.isNewline }) }
 }

@@ -26,4 +26,14 @@ package struct Variables {
         while bytes.last == UInt8(ascii: "\n") || bytes.last == UInt8(ascii: "\r") { bytes.removeLast() }
         return bytes
     }
+
+    /// The password that a member takes from the same file. It is refused if an editor shows another one, since either may be meant.
+    package static func password(inFile path: String, namedBy origin: String) throws(UsageError) -> String {
+        let bytes: [UInt8] = try contents(of: path, namedBy: origin)
+        let text: String? = bytes.contains(0) ? nil : String(validating: bytes, as: UTF8.self)
+        let isMarked: Bool = TextEncoding(of: bytes) != .utf8
+        if let text, !isMarked, !text.contains(where: \.isNewline) { return text }
+        let cause: String = isMarked ? "begins with a byte order mark" : text == nil ? "is not UTF-8 text" : "has more than one line"
+        throw UsageError("\(path) (\(origin)) \(cause); save only the password in it, as one line of UTF-8 without such a mark", status: 2)
+    }
 }

@@ -99,7 +99,6 @@ struct BackendSettings: Equatable, Sendable {
         guard values.text("password").isEmpty else {
             throw UsageError("\(values.origin("password")) and \(values.origin("password-file")) exclude each other", status: 2)
         }
-        let bytes = try Variables.contents(of: path, namedBy: values.origin("password-file"))
-        return String(decoding: bytes.trimmingPrefix([0xEF, 0xBB, 0xBF]), as: UTF8.self)
+        return try Variables.password(inFile: path, namedBy: values.origin("password-file"))
     }
 }

@@ -57,7 +57,7 @@ enum ApplicationCommand {
         let (hasUser, hasRole): (Bool, Bool) = try admin.patiently("ask for the users") { client throws(ClientError) in
             (try client.userList().users.contains(name), try client.roleList().roles.contains(name))
         }
-        let saved: String? = (try? Variables.contents(of: file, namedBy: file)).flatMap { $0.isEmpty ? nil : String(decoding: $0, as: UTF8.self) }
+        let saved: String? = (try? Variables.password(inFile: file, namedBy: file)).flatMap { $0.isEmpty ? nil : $0 }
         if let saved, try hasUser ? isAccepted(saved, for: name, admin) : true { return saved }
         guard !hasUser, !hasRole else {
             throw .refusal(

@@ -74,7 +74,7 @@ let modules: [(tier: Tier, optimization: Optimization, name: String, dependencie
     (.platform, .speed, "EtcdSystem", ["EtcdBase", "CEtcdOpenSSL", "CEtcdSystem"]),
     (.platform, .none, "EtcdNetwork", ["EtcdBase", "EtcdSystem", "CEtcdOpenSSL", "CEtcdSystem", "CEtcdCAres"]),
     (.platform, .speed, "EtcdHTTP", ["EtcdBase", "EtcdSystem", "EtcdNetwork", "CEtcdNGHTTP2", "CEtcdSystem"]),
-    (.platform, .size, "TextFormats", ["EtcdBase", "CEtcdSystem", "CYAML"]),
+    (.platform, .size, "TextFormats", ["EtcdBase", "CYAML"]),
     (.platform, .none, "CommandLine", ["EtcdBase", "EtcdSystem", "TextFormats", "CEtcdSystem", "CStacks"]),
     (.platform, .speed, "Gateway", ["EtcdBase", "EtcdWire", "EtcdSystem", "EtcdHTTP"]),
     (
@@ -86,7 +86,7 @@ let modules: [(tier: Tier, optimization: Optimization, name: String, dependencie
     (.platform, .size, "TOML", ["EtcdBase"]),
     (.platform, .size, "GoRegexp", ["EtcdBase", "CRE2"]),
     (.platform, .size, "GoTemplate", ["EtcdBase", "TextFormats"]),
-    (.platform, .none, "OpenPGP", ["EtcdBase", "CEtcdOpenSSL", "CEtcdSystem"]),
+    (.platform, .none, "OpenPGP", ["EtcdBase", "CEtcdOpenSSL"]),
     (.platform, .none, "Archives", ["EtcdBase", "EtcdSystem", "CEtcdOpenSSL", "CEtcdSystem", "CZstd"]),
     (.platform, .size, "Kubernetes", ["EtcdBase", "EtcdWire", "TextFormats"]),
     (.platform, .size, "Exports", ["EtcdBase", "TextFormats", "CommandLine"]),

@@ -40,7 +40,7 @@ package final class SecretKeyring: Sendable {
         guard content.starts(with: [0x1F, 0x8B]) else {
             throw OpenPGPError("the value was not compressed with gzip before it was encrypted; store it with: \(OpenPGPError.recipe)")
         }
-        return try PGPCompression.gzip.expand(content)
+        return try Self.expanded(content, .gzip)
     }
 
     /// The literal data in a message (§11.3).
@@ -73,8 +73,8 @@ package final class SecretKeyring: Sendable {
         let data = packet.rest.dropFirst()
         switch packet.rest.first {
         case 0: return Array(data)
-        case 1: return try PGPCompression.raw.expand(data)
-        case 2: return try PGPCompression.zlib.expand(data)
+        case 1: return try Self.expanded(data, .raw)
+        case 2: return try Self.expanded(data, .zlib)
         case 3: throw .unsupported("is compressed with bzip2", option: "--compress-algo none")
         default: throw .damagedValue
         }
@@ -119,4 +119,13 @@ package final class SecretKeyring: Sendable {
 
     /// As `gpg --list-keys --keyid-format long` shows it.
     private static func text(of id: [UInt8]) -> String { id.map { ($0 < 16 ? "0" : "") + String($0, radix: 16, uppercase: true) }.joined() }
+
+    private static func expanded(_ packed: ArraySlice<UInt8>, _ container: Deflate) throws(OpenPGPError) -> [UInt8] {
+        let (input, bytesMax): ([UInt8], Int) = (Array(packed), 16 << 20)
+        var out = ByteBuffer()
+        do { try container.expand(input.rawSpan, limit: bytesMax, into: &out) } catch {
+            throw error == .malformed ? .damagedValue : OpenPGPError("the decrypted value is larger than \(bytesMax >> 20) MiB; store a smaller one")
+        }
+        return out.span.array
+    }
 }

@@ -64,7 +64,7 @@ final class WebFile: Sendable {
 
     /// Nil if that saves nothing.
     private static func gzip(_ plain: [UInt8]) -> Bytes? {
-        let compressed: [UInt8] = GzipCompression.compress(plain)
+        let compressed: [UInt8] = Deflate.gzip.compress(plain)
         return compressed.count < plain.count ? Bytes(compressed) : nil
     }
 }

@@ -268,7 +268,7 @@ extension HTTPServer {
             return false
         }
         do {
-            try Gzip.decompress(message, limit: limits.messageBytesMax, into: &plain)
+            try Deflate.gzip.expand(message, limit: limits.messageBytesMax, into: &plain)
             return true
         } catch .tooLong {
             let limit = limits.messageBytesMax

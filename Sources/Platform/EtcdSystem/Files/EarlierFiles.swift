@@ -78,11 +78,23 @@ package struct EarlierFiles {
     private func compress(_ path: String) {
         let temporary = path + ".gz.new"
         do throws(FileError) {
-            try GzipFile.compress(path, to: temporary)
+            try Self.compress(path, to: temporary)
             try Files.rename(temporary, to: path + ".gz")
             try Files.remove(path)
         } catch {
             try? Files.remove(temporary)
+        }
+    }
+
+    /// A gzip file may consist of several streams, so only one piece is in memory at a time.
+    private static func compress(_ source: String, to target: String) throws(FileError) {
+        let input = try FileDescriptor(source)
+        let output = try FileDescriptor(target, [.writeOnly, .create, .truncate], permissions: try Files.permissions(source))
+        for position in stride(from: 0, through: try input.size(), by: 1 << 18) {
+            var piece = ByteBuffer()
+            try input.read(1 << 18, at: position, into: &piece)
+            let packed: [UInt8] = Deflate.gzip.compress(piece.span.array)
+            try output.write(packed.rawSpan, at: output.size())
         }
     }
 }

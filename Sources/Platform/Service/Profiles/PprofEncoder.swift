@@ -35,7 +35,7 @@ struct PprofEncoder: ~Copyable {
         var encoder = PprofEncoder()
         encoder.addHeader(measures, duration: duration)
         for (stack, count) in counts { encoder.addSample(stack, values: measures.map { UInt64($0.perSample * count) }) }
-        return GzipCompression.compress(encoder.out.span.array)
+        return Deflate.gzip.compress(encoder.out.span.array)
     }
 
     private mutating func addHeader(_ measures: [Measure], duration: Interval) {

@@ -29,7 +29,7 @@ struct BundleOutput {
         var archive = TarArchive(modifiedSeconds: Int(Clock.wallNanoseconds / 1_000_000_000))
         archive.add("etcd-bundle/README.txt", Array(bundle.readme.utf8))
         for path in bundle.files.keys.ordered() { archive.add("etcd-bundle/" + path, bundle.files[path] ?? []) }
-        do { try write(GzipCompression.compress(archive.bytes)) } catch { throw Self.failure(error) }
+        do { try write(Deflate.gzip.compress(archive.bytes)) } catch { throw Self.failure(error) }
     }
 
     private func write(_ bytes: [UInt8]) throws {

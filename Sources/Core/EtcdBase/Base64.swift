@@ -13,6 +13,12 @@ package enum Base64 {
 
     private static let noDigit: UInt8 = 255
 
+    package static func text(_ bytes: [UInt8]) -> String {
+        var out = ByteBuffer()
+        encode(bytes, into: &out)
+        return String(decoding: out.span.array, as: UTF8.self)
+    }
+
     package static func encode(_ bytes: [UInt8], into out: inout ByteBuffer) { encode(bytes.rawSpan, into: &out) }
 
     package static func encode(_ bytes: RawSpan, into out: inout ByteBuffer) {

@@ -43,8 +43,6 @@ extension KubernetesField {
     }
 
     static func base64(_ bytes: [UInt8]) -> String {
-        var text = ByteBuffer()
-        Base64.encode(bytes, into: &text)
-        return String(decoding: text.span.array, as: UTF8.self)
+        return Base64.text(bytes)
     }
 }

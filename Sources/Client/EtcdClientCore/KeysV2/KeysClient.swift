@@ -125,9 +125,7 @@ package final class KeysClient {
     private func exchange(_ request: KeysCall, _ server: TransportURL, _ target: String) -> Exchange {
         var http = HTTP1ClientRequest(request.method, target)
         if let login {
-            var text = ByteBuffer()
-            Base64.encode(Array("\(login.user):\(login.password)".utf8), into: &text)
-            http.headers.append(("Authorization", "Basic " + String(decoding: text.span.array, as: UTF8.self)))
+            http.headers.append(("Authorization", "Basic " + Base64.text(Array("\(login.user):\(login.password)".utf8))))
         }
         if let text = request.body.text, let type = request.body.contentType {
             http.headers.append(("Content-Type", type))

@@ -114,9 +114,7 @@ extension Replica {
     /// Proposes the request with the hash in the place of the password.
     private mutating func propose(_ hash: [UInt8], for waiting: WaitingRequest) throws(CallError) {
         let span = waiting.block.span.subscripted(waiting.request.range)
-        var text = ByteBuffer()
-        Base64.encode(hash, into: &text)
-        let encoded = String(decoding: text.span.array, as: UTF8.self)
+        let encoded = Base64.text(hash)
         if waiting.request.method == .userAdd {
             var message = try decoded(Etcdserverpb.AuthUserAddRequest.self, span)
             (message.password, message.hashedPassword) = ("", encoded)

@@ -38,9 +38,7 @@ extension Replica {
         rootSetup.nextProposal = now + configuration.electionTimeout
         effects.warnings.append(
             "authentication is disabled and this member has a root password: giving root this password, and enabling authentication")
-        var text = ByteBuffer()
-        Base64.encode(hash, into: &text)
-        proposeRoot(hashedPassword: String(decoding: text.span.array, as: UTF8.self))
+        proposeRoot(hashedPassword: Base64.text(hash))
     }
 
     /// Root may exist or not when the entries are applied: one of `userAdd` and `userChangePassword` sets its password.

@@ -131,9 +131,7 @@ extension Workload {
 
     /// In the form in which the log has it.
     private func nextPassword() -> String {
-        var text = ByteBuffer()
-        Base64.encode(nextMark(), into: &text)
-        return String(decoding: text.span.array, as: UTF8.self)
+        return Base64.text(nextMark())
     }
 
     // MARK: Bytes

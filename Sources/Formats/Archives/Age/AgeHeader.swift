@@ -127,11 +127,7 @@ struct AgeHeader {
         return bytes
     }
 
-    private static func base64(_ bytes: [UInt8]) -> String {
-        var text = ByteBuffer()
-        Base64.encode(bytes, into: &text)
-        return String(decoding: text.span.array.prefix { $0 != UInt8(ascii: "=") }, as: UTF8.self)
-    }
+    private static func base64(_ bytes: [UInt8]) -> String { String(Base64.text(bytes).prefix { $0 != "=" }) }
 
     private static func mac(_ text: [UInt8], _ fileKey: [UInt8]) -> [UInt8] {
         AgeCrypto.hmac(key: AgeCrypto.derive(fileKey, salt: [], label: "header"), text)

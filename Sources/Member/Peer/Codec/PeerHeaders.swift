@@ -52,9 +52,7 @@ enum PeerHeaders {
     /// Never empty, because a proxy between the members may drop such a field.
     static func text(of report: Sitepb.HistoryReport?) -> String {
         let encoded: Bytes = (report ?? MemberHistory(.zero).report).encoded()
-        var text = ByteBuffer()
-        Base64.encode(encoded.span, into: &text)
-        return Bytes(text.freeze()).string
+        return Base64.text(encoded.span.array)
     }
 
     /// What the sender of a request or an answer says about itself.

@@ -289,7 +289,7 @@ final class HTTP1Session {
     // MARK: Upgrade
 
     private func upgrade(_ stream: ServerStream) -> Bool {
-        guard let settings = decodeBase64URL(request.http2Settings) else {
+        guard let settings = Base64.decode(Array(request.http2Settings.utf8)) else {
             refuse(400, "malformed HTTP2-Settings")
             return false
         }

@@ -15,9 +15,7 @@ struct WebSocketHandshake {
         guard head.text(of: "sec-websocket-version") == "13", let key = head.text(of: "sec-websocket-key"),
             Base64.decode(Array(key.utf8))?.count == 16
         else { return nil }
-        var accepted = ByteBuffer()
-        Base64.encode(SHA1.digest(Array((key + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11").utf8)), into: &accepted)
-        let accept = String(decoding: accepted.span.array, as: UTF8.self)
+        let accept = Base64.text(SHA1.digest(Array((key + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11").utf8)))
         var lines = ["HTTP/1.1 101 Switching Protocols", "Upgrade: websocket", "Connection: Upgrade", "Sec-WebSocket-Accept: \(accept)"]
         // A browser that has offered protocols closes the connection unless one of them is chosen.
         if head.text(of: "sec-websocket-protocol")?.hasPrefix("Bearer") == true { lines.append("Sec-WebSocket-Protocol: Bearer") }

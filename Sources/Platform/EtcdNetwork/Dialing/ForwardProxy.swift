@@ -51,8 +51,6 @@ package struct ForwardProxy: Equatable, Sendable, CustomStringConvertible {
     /// The line `Proxy-Authorization` of a request's head (RFC 7617); empty without a login.
     package var authorizationLine: String {
         guard let login else { return "" }
-        var text = ByteBuffer()
-        Base64.encode(login.user + ":".utf8 + login.password, into: &text)
-        return "Proxy-Authorization: Basic \(String(decoding: text.span.array, as: UTF8.self))\r\n"
+        return "Proxy-Authorization: Basic \(Base64.text(login.user + ":".utf8 + login.password))\r\n"
     }
 }

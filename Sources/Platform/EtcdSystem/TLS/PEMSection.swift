@@ -38,9 +38,7 @@ package struct PEMSection {
     /// Without its headers.
     package var text: String {
         let lines: [String] = stride(from: 0, to: contents.count, by: 48).map { start in
-            var line: ByteBuffer = .init()
-            Base64.encode(Array(contents[start...].prefix(48)), into: &line)
-            return String(decoding: line.span.array, as: UTF8.self)
+            return Base64.text(Array(contents[start...].prefix(48)))
         }
         return (["-----BEGIN \(label)-----"] + lines + ["-----END \(label)-----\n"]).joined(separator: "\n")
     }

@@ -82,11 +82,7 @@ package struct JSONWebTokens: Sendable {
 
     /// Base64 for URLs, without padding (RFC 7515 §2).
     private static func encode(_ bytes: [UInt8]) -> String {
-        var text = ByteBuffer()
-        Base64.encode(bytes, into: &text)
-        let letters = text.span.array.filter { $0 != UInt8(ascii: "=") }
-        return String(
-            decoding: letters.map { $0 == UInt8(ascii: "+") ? UInt8(ascii: "-") : $0 == UInt8(ascii: "/") ? UInt8(ascii: "_") : $0 }, as: UTF8.self)
+        String(decoding: Base64.text(bytes).utf8.filter { $0 != UInt8(ascii: "=") }.map { $0 == UInt8(ascii: "+") ? UInt8(ascii: "-") : $0 == UInt8(ascii: "/") ? UInt8(ascii: "_") : $0 }, as: UTF8.self)
     }
 
     // MARK: Accepting tokens

@@ -51,8 +51,6 @@ private final class MD5 {
     func base64() -> String {
         var digest = [UInt8](repeating: 0, count: 16)
         unsafe _ = EVP_DigestFinal_ex(context, &digest, nil)
-        var text: ByteBuffer = ByteBuffer()
-        Base64.encode(digest, into: &text)
-        return String(decoding: text.span.array, as: UTF8.self)
+        return Base64.text(digest)
     }
 }

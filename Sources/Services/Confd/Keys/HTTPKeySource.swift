@@ -154,9 +154,7 @@ final class HTTPKeySource: KeySource {
         let node = nodes[position ?? preferred]
         var request = HTTP1ClientRequest("GET", call.target(at: node), headers: [("Accept", "application/json")])
         if !settings.user.isEmpty {
-            var text = ByteBuffer()
-            Base64.encode(Array("\(settings.user):\(settings.password)".utf8), into: &text)
-            request.headers.append(("Authorization", "Basic " + String(decoding: text.span.array, as: UTF8.self)))
+            request.headers.append(("Authorization", "Basic " + Base64.text(Array("\(settings.user):\(settings.password)".utf8))))
         }
         request.limitSilence(to: limit, total: max(limit, settings.requestTimeout))
         request.connectTimeout = min(limit, settings.dialTimeout)

@@ -35,7 +35,7 @@ enum TextFunctions {
         all["camelcase"] = LetterCase.camel
         all["quote"] = { Array(GoText.quote($0).utf8) }
         all["squote"] = singleQuoted
-        all["base64Encode"] = base64
+        all["base64Encode"] = { Array(Base64.text($0).utf8) }
         all["base64Decode"] = fromBase64
         all["sha256sum"] = sha256
         return all
@@ -109,12 +109,6 @@ enum TextFunctions {
     private static func parseBool(_ text: [UInt8]) throws(GoFailure) -> Bool {
         if let value = try? GoText.bool(String(decoding: text, as: UTF8.self)) { return value }
         throw GoFailure("invalid syntax: the string is none of 1, t, T, true, TRUE, True, 0, f, F, false, FALSE, False")
-    }
-
-    static func base64(_ bytes: [UInt8]) -> [UInt8] {
-        var buffer = ByteBuffer()
-        Base64.encode(bytes, into: &buffer)
-        return buffer.span.array
     }
 
     /// Go takes only the standard alphabet, with padding.

@@ -26,9 +26,7 @@ final class ClusterKeysV2: HTTPService {
             case .malformed: return nil
             }
         }
-        var text = ByteBuffer()
-        Base64.encode(Array("\(configuration.user):\(configuration.password)".utf8), into: &text)
-        login = configuration.user.isEmpty ? nil : "Basic " + Bytes(text.freeze()).string
+        login = configuration.user.isEmpty ? nil : "Basic " + Base64.text(Array("\(configuration.user):\(configuration.password)".utf8))
     }
 
     /// Whether the members serve the API, to this caller or to another. Waits for the answer.

@@ -74,7 +74,7 @@ let modules: [(tier: Tier, optimization: Optimization, name: String, dependencie
     (.platform, .speed, "EtcdSystem", ["EtcdBase", "CEtcdOpenSSL", "CEtcdSystem"]),
     (.platform, .none, "EtcdNetwork", ["EtcdBase", "EtcdSystem", "CEtcdOpenSSL", "CEtcdSystem", "CEtcdCAres"]),
     (.platform, .speed, "EtcdHTTP", ["EtcdBase", "EtcdSystem", "EtcdNetwork", "CEtcdNGHTTP2", "CEtcdSystem"]),
-    (.platform, .size, "TextFormats", ["EtcdBase", "CYAML"]),
+    (.platform, .size, "TextFormats", ["EtcdBase", "EtcdWire", "CYAML"]),
     (.platform, .none, "CommandLine", ["EtcdBase", "EtcdSystem", "TextFormats", "CEtcdSystem", "CStacks"]),
     (.platform, .speed, "Gateway", ["EtcdBase", "EtcdWire", "EtcdSystem", "EtcdHTTP"]),
     (
@@ -103,7 +103,7 @@ let modules: [(tier: Tier, optimization: Optimization, name: String, dependencie
     ),
     (
         .logic, .none, "Pods",
-        ["EtcdBase", "EtcdWire", "EtcdSystem", "EtcdNetwork", "EtcdHTTP", "CommandLine", "Service", "Archives", "Kubernetes", "CEtcdSystem"]
+        ["EtcdBase", "EtcdWire", "EtcdSystem", "EtcdNetwork", "EtcdHTTP", "TextFormats", "CommandLine", "Service", "Archives", "CEtcdSystem"]
     ),
     (
         .logic, .speed, "Peer",
@@ -165,7 +165,7 @@ let modules: [(tier: Tier, optimization: Optimization, name: String, dependencie
     ),
     (
         .logic, .size, "Metad",
-        ["EtcdBase", "EtcdWire", "EtcdSystem", "EtcdHTTP", "TextFormats", "CommandLine", "Service", "EtcdClientCore", "CEtcdSystem", "CYAML"]
+        ["EtcdBase", "EtcdWire", "EtcdSystem", "EtcdHTTP", "TextFormats", "CommandLine", "Service", "EtcdClientCore", "CEtcdSystem"]
     ),
     (
         .logic, .size, "Offline",

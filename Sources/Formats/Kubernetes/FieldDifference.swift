@@ -8,11 +8,11 @@ package struct FieldDifference: Sendable {
     package let first, second: [UInt8]?
 
     /// Lists are compared place by place.
-    static func all(_ first: KubernetesField?, _ second: KubernetesField?, at path: String = "") -> [FieldDifference] {
+    static func all(_ first: ValueTree?, _ second: ValueTree?, at path: String = "") -> [FieldDifference] {
         guard first != second else { return [] }
         switch (first, second) {
         case (.object(let one)?, .object(let other)?):
-            let fields = [one, other].map { members in Dictionary(members.map { ($0.name, $0.field) }) { first, _ in first } }
+            let fields = [one, other].map { members in Dictionary(members.map { ($0.name, $0.value) }) { first, _ in first } }
             var seen: Set<String> = []
             return (one + other).filter { seen.insert($0.name).inserted }
                 .flatMap { all(fields[0][$0.name], fields[1][$0.name], at: path + step(to: $0.name, isFirst: path.isEmpty)) }

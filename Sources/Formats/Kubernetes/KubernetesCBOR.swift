@@ -1,3 +1,5 @@
+import TextFormats
+
 /// Decodes an object in CBOR (RFC 8949), as custom resources are stored with the feature CBORServingAndStorage.
 ///
 /// Kubernetes writes text as byte strings, and marks those that are really bytes with the tag for base64.
@@ -22,18 +24,18 @@ struct KubernetesCBOR {
     private var count = 0
 
     /// The members up to the first that is damaged, and then the whole value as it is.
-    static func members(of value: [UInt8], isBrief: Bool) -> KubernetesField.Members {
+    static func members(of value: [UInt8], isBrief: Bool) -> ValueTree.Members {
         var tree = KubernetesCBOR(bytes: value, isBrief: isBrief)
-        var members: KubernetesField.Members = []
+        var members: ValueTree.Members = []
         do throws(Malformed) {
             let head = try tree.head()
             if head.major == 5 { try tree.read(head, into: &members, depth: 0) }
             if head.major == 5, tree.position == value.count { return members }
         } catch {}
-        return isBrief ? members : members + [KubernetesField.undecoded(value[...])]
+        return isBrief ? members : members + [ValueTree.undecoded(value[...])]
     }
 
-    private mutating func read(_ map: Head, into members: inout KubernetesField.Members, depth: Int) throws(Malformed) {
+    private mutating func read(_ map: Head, into members: inout ValueTree.Members, depth: Int) throws(Malformed) {
         var index: UInt64 = 0
         while hasMore(map, &index) {
             let name: String
@@ -42,7 +44,7 @@ struct KubernetesCBOR {
             case .bytes(let bytes), .data(let bytes): name = String(decoding: bytes, as: UTF8.self)
             case .list, .object, .masked: throw Malformed()
             }
-            if isBrief, !KubernetesField.isInBrief(name, depth: depth) {
+            if isBrief, !ValueTree.isInBrief(name, depth: depth) {
                 try skip(depth + 1)
             } else {
                 members.append(.init(name, try field(depth + 1)))
@@ -50,20 +52,20 @@ struct KubernetesCBOR {
         }
     }
 
-    private mutating func field(_ depth: Int) throws(Malformed) -> KubernetesField {
+    private mutating func field(_ depth: Int) throws(Malformed) -> ValueTree {
         count += 1
-        guard depth <= KubernetesField.depthMax, count <= KubernetesField.countMax else { throw Malformed() }
+        guard depth <= ValueTree.depthMax, count <= ValueTree.countMax else { throw Malformed() }
         let head = try head()
         switch head.major {
         case 0: return .literal("\(head.argument)")
         case 1: return .literal(head.argument == .max ? "-18446744073709551616" : "-\(head.argument + 1)")
-        case 2, 3: return KubernetesField(try string(head))
+        case 2, 3: return ValueTree(try string(head))
         case 4:
-            var (elements, index) = ([KubernetesField](), UInt64(0))
+            var (elements, index) = ([ValueTree](), UInt64(0))
             while hasMore(head, &index) { elements.append(try field(depth + 1)) }
             return .list(elements)
         case 5:
-            var members: KubernetesField.Members = []
+            var members: ValueTree.Members = []
             try read(head, into: &members, depth: depth)
             return .object(members)
         case 6 where head.argument == 22 && position < bytes.count && bytes[position] >> 5 == 2:
@@ -74,7 +76,7 @@ struct KubernetesCBOR {
     }
 
     private mutating func skip(_ depth: Int) throws(Malformed) {
-        guard depth <= KubernetesField.depthMax else { throw Malformed() }
+        guard depth <= ValueTree.depthMax else { throw Malformed() }
         let head = try head()
         var index: UInt64 = 0
         if head.major == 2 || head.major == 3 { _ = try string(head) }
@@ -86,7 +88,7 @@ struct KubernetesCBOR {
     }
 
     /// §3.3. JSON has no infinity and no NaN, so they become text.
-    private static func simple(_ head: Head) -> KubernetesField {
+    private static func simple(_ head: Head) -> ValueTree {
         let number: Double
         switch head.info {
         case 20, 21: return .literal("\(head.info == 21)")

@@ -1,4 +1,5 @@
 import EtcdBase
+import TextFormats
 
 /// What a key tells of its object: `/registry/[GROUP/]RESOURCE/[NAMESPACE/]NAME`, where `--etcd-prefix` may replace `/registry`.
 struct KubernetesKey {
@@ -31,7 +32,7 @@ struct KubernetesKey {
     private(set) var mayBeSecret = false
 
     init(_ key: [UInt8]) {
-        let parts = key.split(separator: UInt8(ascii: "/")).map { KubernetesField($0).label ?? "?" }
+        let parts = key.split(separator: UInt8(ascii: "/")).map { ValueTree($0).label ?? "?" }
         let root = parts.firstIndex { $0 == "registry" || $0 == "kubernetes.io" }
         var rest = parts.dropFirst((root ?? 0) + 1)
         isSecret = root != nil && rest.first == "secrets"

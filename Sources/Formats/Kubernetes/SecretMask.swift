@@ -1,4 +1,5 @@
 import EtcdBase
+import TextFormats
 
 /// Decides what may be shown of a Secret: its metadata, its type and the names of its data. All else is hidden, so that damage which moves data
 /// to another field does not reveal it. It also finds the Secrets that are inside of other objects and of text.
@@ -15,20 +16,20 @@ enum SecretMask {
     private static let (copiesMax, copyBytesMin) = (64, 6)
 
     /// `members` are those of a Secret.
-    static func apply(to members: KubernetesField.Members, isEncrypted: Bool) -> KubernetesField.Members {
+    static func apply(to members: ValueTree.Members, isEncrypted: Bool) -> ValueTree.Members {
         members.map { member in
             switch member.name {
-            case "apiVersion", "kind", "type", "immutable": member.with(harmless(member.field))
-            case "metadata": member.with(harmless(member.field).changing("annotations") { withoutCopies($0, of: members) })
+            case "apiVersion", "kind", "type", "immutable": member.with(harmless(member.value))
+            case "metadata": member.with(harmless(member.value).changing("annotations") { withoutCopies($0, of: members) })
             case "encrypted" where isEncrypted: member
-            case "data", "stringData": member.with(hiddenValues(member.field))
+            case "data", "stringData": member.with(hiddenValues(member.value))
             default: hidden(member)
             }
         }
     }
 
     /// Masks each Secret in an object of another kind. A reference to a Secret has no data, and stays.
-    static func apply(inside field: KubernetesField, parsesText: Bool = true) -> KubernetesField {
+    static func apply(inside field: ValueTree, parsesText: Bool = true) -> ValueTree {
         switch field {
         case .literal, .masked: return field
         case .text(let text): return hasSecret(Array(text.utf8), parsesText: parsesText) ? .masked(field) : field
@@ -41,7 +42,7 @@ enum SecretMask {
             if field["kind"] == .text("SecretList"), case .list(let items)? = field["items"] {
                 return field.changing("items") { _ in .list(items.map { .object(apply(to: $0.members, isEncrypted: false)) }) }
             }
-            return .object(members.map { $0.with(apply(inside: $0.field, parsesText: parsesText)) })
+            return .object(members.map { $0.with(apply(inside: $0.value, parsesText: parsesText)) })
         }
     }
 
@@ -61,7 +62,7 @@ enum SecretMask {
     static func hasSecret(_ stored: [UInt8], parsesText: Bool = true) -> Bool {
         let bytes: [UInt8] = narrowed(stored)
         guard mentionsKind(bytes) else { return false }
-        if parsesText, let document = KubernetesJSON.document(bytes) { return apply(inside: document, parsesText: false) != document }
+        if parsesText, let document = ValueTree(json: bytes) { return apply(inside: document, parsesText: false) != document }
         return bytes.has(protobufType)
             || bytes.has(dataName) { start in
                 let (before, after) = (bytes[..<start], bytes[(start + dataName.count)...].prefix(gapBytesMax))
@@ -83,7 +84,7 @@ enum SecretMask {
     private static func narrowed(_ bytes: [UInt8]) -> [UInt8] { isWide(bytes) ? bytes.filter { $0 != 0 } : bytes }
 
     /// The bytes of a value of `data`, which JSON has in base64.
-    static func content(of field: KubernetesField) -> [UInt8]? {
+    static func content(of field: ValueTree) -> [UInt8]? {
         switch field {
         case .data(let bytes): bytes
         case .text(let text): Base64.decode(Array(text.utf8))
@@ -91,31 +92,31 @@ enum SecretMask {
         }
     }
 
-    private static func withoutCopies(_ annotations: KubernetesField, of secret: KubernetesField.Members) -> KubernetesField {
+    private static func withoutCopies(_ annotations: ValueTree, of secret: ValueTree.Members) -> ValueTree {
         guard case .object(let members) = annotations else { return annotations }
-        let values = secret.filter { $0.name == "data" || $0.name == "stringData" }.flatMap(\.field.members).prefix(copiesMax)
-        let contents = values.flatMap { [content(of: $0.field), $0.field.label.map { Array($0.utf8) }] }.compactMap { $0 }
-        let copies = contents.filter { $0.count >= copyBytesMin }.flatMap { [$0, Array(KubernetesField.base64($0).utf8)] }
+        let values = secret.filter { $0.name == "data" || $0.name == "stringData" }.flatMap(\.value.members).prefix(copiesMax)
+        let contents = values.flatMap { [content(of: $0.value), $0.value.label.map { Array($0.utf8) }] }.compactMap { $0 }
+        let copies = contents.filter { $0.count >= copyBytesMin }.flatMap { [$0, Array(Base64.text($0).utf8)] }
         return .object(
             members.map { member in
-                guard let text = member.field.label.map({ Array($0.utf8) }), copies.contains(where: { text.has($0) }) else { return member }
+                guard let text = member.value.label.map({ Array($0.utf8) }), copies.contains(where: { text.has($0) }) else { return member }
                 return hidden(member)
             })
     }
 
-    private static func hiddenValues(_ field: KubernetesField) -> KubernetesField {
+    private static func hiddenValues(_ field: ValueTree) -> ValueTree {
         guard case .object(let members) = field else { return .masked(field) }
         return .object(members.map(hidden))
     }
 
     /// Keeps names and short words, and nothing that may hold an object.
-    private static func harmless(_ field: KubernetesField) -> KubernetesField {
+    private static func harmless(_ field: ValueTree) -> ValueTree {
         switch field {
         case .literal, .masked: field
         case .bytes, .data: .masked(field)
         case .text(let text): isWord(text) ? field : .masked(field)
         case .list(let elements): .list(elements.map(harmless))
-        case .object(let members): .object(members.map { mayHoldData($0.name) ? hidden($0) : $0.with(harmless($0.field)) })
+        case .object(let members): .object(members.map { mayHoldData($0.name) ? hidden($0) : $0.with(harmless($0.value)) })
         }
     }
 
@@ -126,12 +127,12 @@ enum SecretMask {
     }
 
     private static func isWord(_ text: String) -> Bool {
-        text.isEmpty || (KubernetesField.text(text).label != nil && !text.utf8.contains { $0 == UInt8(ascii: "{") || $0 == UInt8(ascii: "\"") })
+        text.isEmpty || (ValueTree.text(text).label != nil && !text.utf8.contains { $0 == UInt8(ascii: "{") || $0 == UInt8(ascii: "\"") })
     }
 
     private static func isLetter(_ byte: UInt8?) -> Bool { byte.map { (0x61...0x7A).contains($0 | 0x20) } ?? false }
 
-    private static func hidden(_ member: KubernetesField.Member) -> KubernetesField.Member {
-        isWord(member.name) ? member.with(.masked(member.field)) : .init("(hidden)", .masked(member.field))
+    private static func hidden(_ member: ValueTree.Member) -> ValueTree.Member {
+        isWord(member.name) ? member.with(.masked(member.value)) : .init("(hidden)", .masked(member.value))
     }
 }

@@ -40,7 +40,7 @@ enum DataFunctions {
         all["fromJson"] = GoFunction(.string) { try JSONValueReader.read($0[0].bytes) }
         all["toJson"] = GoFunction(.any) { .string(try JSONValueWriter.text($0[0], isIndented: false)) }
         all["toPrettyJson"] = GoFunction(.any) { .string(try JSONValueWriter.text($0[0], isIndented: true)) }
-        all["toYaml"] = GoFunction(.any) { .string(try YAMLValueWriter.text($0[0])) }
+        all["toYaml"] = GoFunction(.any) { .string(try YAMLValue.text($0[0])) }
         return all
     }
 

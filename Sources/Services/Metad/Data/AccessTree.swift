@@ -1,4 +1,5 @@
 import EtcdBase
+import TextFormats
 
 /// The access rules of one host. Decides which paths it may read.
 final class AccessTree {
@@ -70,20 +71,20 @@ final class AccessTree {
 
 extension AccessTree.Rule {
     /// Reads a list such as `[{"path":"/a","mode":1}]`. As in Go, the case of a field's name does not matter, and a missing one is zero.
-    static func list(_ value: MetadataValue) throws(MetadFailure) -> [AccessTree.Rule] {
+    static func list(_ value: ValueTree) throws(MetadFailure) -> [AccessTree.Rule] {
         if case .null = value { return [] }
         guard case .list(let items) = value else { throw .badJSON(#"the rules of a host are a list, such as [{"path":"/a","mode":1}]"#) }
         return try items.map(AccessTree.Rule.init)
     }
 
-    private init(_ value: MetadataValue) throws(MetadFailure) {
+    private init(_ value: ValueTree) throws(MetadFailure) {
         let mistake = MetadFailure.badJSON(#"a rule has a text as its path and a whole number as its mode, such as {"path":"/a","mode":1}"#)
         guard case .object(let members) = value else { throw mistake }
         self.init(path: [], mode: 0)
-        for (name, value) in members {
-            switch (String(decoding: name, as: UTF8.self).lowercased(), value) {
+        for member in members {
+            switch (member.name.lowercased(), member.value) {
             case (_, .null): break
-            case ("path", .text(let text)): path = text
+            case ("path", .text(let text)): path = Array(text.utf8)
             case ("mode", .literal(let digits)):
                 guard let number = Int(digits) else { throw mistake }
                 mode = number
@@ -95,5 +96,5 @@ extension AccessTree.Rule {
         guard !MetadataPath(path).isTooDeep else { throw .tooDeep }
     }
 
-    var value: MetadataValue { .object([(Array("path".utf8), .text(path)), (Array("mode".utf8), .literal(String(mode)))]) }
+    var value: ValueTree { .object([.init("path", ValueTree(path[...])), .init("mode", .literal(String(mode)))]) }
 }

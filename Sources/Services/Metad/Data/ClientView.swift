@@ -1,3 +1,5 @@
+import TextFormats
+
 /// A host's mapping and rules at one moment. Decides what a request of that host is answered with, and on which data that depends.
 final class ClientView {
     typealias Name = MetadataPath.Name
@@ -62,12 +64,12 @@ final class ClientView {
     }
 
     /// Nil: nothing is there, or nothing that the host may read.
-    func answer(_ path: MetadataPath, from data: MetadataTree) throws(MetadFailure) -> MetadataValue? {
+    func answer(_ path: MetadataPath, from data: MetadataTree) throws(MetadFailure) -> ValueTree? {
         var reader = TreeReader(data, access)
         guard path.names.isEmpty else { return try resolve(path).flatMap { mapping throws(MetadFailure) in try reader.value(of: mapping) } }
-        var members = try reader.value(at: .root)?.members ?? []
-        if let mapping, let own = try reader.value(of: mapping) { members = members.filter { $0.name != Self.selfName } + [(Self.selfName, own)] }
-        return .sorted(members)
+        var members = try reader.value(at: .root)?.children ?? []
+        if let mapping, let own = try reader.value(of: mapping) { members = members.filter { $0.key != Self.selfName } + [(Self.selfName, own)] }
+        return .byKey(members)
     }
 
     /// Nil: the rules forbid all of it. A name that is not mapped depends on no data.
@@ -97,24 +99,24 @@ struct TreeReader {
         self.access = access
     }
 
-    mutating func value(at path: MetadataPath, pathBytes: Int = 0) throws(MetadFailure) -> MetadataValue? {
+    mutating func value(at path: MetadataPath, pathBytes: Int = 0) throws(MetadFailure) -> ValueTree? {
         guard let node = tree.node(at: path) else { return nil }
         return try value(of: node, access.position(at: path), pathBytes: pathBytes)
     }
 
-    fileprivate mutating func value(of mapping: ClientView.Mapping, pathBytes: Int = 0) throws(MetadFailure) -> MetadataValue? {
+    fileprivate mutating func value(of mapping: ClientView.Mapping, pathBytes: Int = 0) throws(MetadFailure) -> ValueTree? {
         switch mapping {
         case .link(let path): return try value(at: path, pathBytes: pathBytes)
         case .names(let names):
-            var members: [MetadataValue.Member] = []
+            var members: [(key: [UInt8], value: ValueTree)] = []
             for (name, inner) in names {
                 if let value = try value(of: inner, pathBytes: pathBytes + name.count + 1) { members.append((name, value)) }
             }
-            return .sorted(members)
+            return .byKey(members)
         }
     }
 
-    private mutating func value(of node: MetadataTree.Node, _ position: AccessTree.Position, pathBytes: Int) throws(MetadFailure) -> MetadataValue? {
+    private mutating func value(of node: MetadataTree.Node, _ position: AccessTree.Position, pathBytes: Int) throws(MetadFailure) -> ValueTree? {
         guard position.isOpen else { return nil }
         if let value = node.value {
             guard position.mayRead else { return nil }
@@ -122,12 +124,12 @@ struct TreeReader {
             guard bytes <= Self.bytesMax else {
                 throw MetadFailure(500, "the answer is larger than \(Self.bytesMax >> 20) MiB; ask for a part of it")
             }
-            return .text(value)
+            return ValueTree(value[...])
         }
-        var members: [MetadataValue.Member] = []
+        var members: [(key: [UInt8], value: ValueTree)] = []
         for (name, child) in node.children {
             if let value = try value(of: child, position.entering(name), pathBytes: pathBytes + name.count + 1) { members.append((name, value)) }
         }
-        return members.isEmpty ? nil : .sorted(members)
+        return members.isEmpty ? nil : .byKey(members)
     }
 }

@@ -1,5 +1,6 @@
 import EtcdBase
 import EtcdSystem
+import TextFormats
 
 /// The three kinds of keys.
 enum MetadataSpace: CaseIterable { case data, mapping, rules }
@@ -96,7 +97,7 @@ final class MetadataState {
 
     /// Rules that cannot be read allow nothing: without them the host could read its mapped paths, which they may be meant to forbid.
     private func parseRules(_ text: [UInt8], of host: Name) -> AccessTree {
-        do throws(MetadFailure) { return AccessTree(try AccessTree.Rule.list(MetadataValue(json: Bytes(text)))) } catch {
+        do throws(MetadFailure) { return AccessTree(try AccessTree.Rule.list(ValueTree(body: Bytes(text)))) } catch {
             complain("a host may read nothing until its rules are written again: \(error.message)", about: host)
             return AccessTree([])
         }

@@ -1,5 +1,6 @@
 import EtcdBase
 import EtcdHTTP
+import TextFormats
 
 /// An answer without the headers that differ from one request to the next.
 struct EncodedAnswer {
@@ -55,7 +56,7 @@ enum AnswerFormat: Hashable {
     // MARK: Answers
 
     /// Nil is "not found".
-    func answer(_ make: () throws(MetadFailure) -> MetadataValue?) -> EncodedAnswer {
+    func answer(_ make: () throws(MetadFailure) -> ValueTree?) -> EncodedAnswer {
         do throws(MetadFailure) {
             guard let value = try make() else { throw .notFound }
             return EncodedAnswer(status: 200, type: type, body: encode(value))
@@ -71,32 +72,32 @@ enum AnswerFormat: Hashable {
     }
 
     /// For a write.
-    var success: EncodedAnswer { answer { self == .text ? .text(Array("OK".utf8)) : Self.report(200, ["type": "OK"]) } }
+    var success: EncodedAnswer { answer { self == .text ? .text("OK") : Self.report(200, ["type": "OK"]) } }
 
-    private static func report(_ code: Int, _ texts: KeyValuePairs<String, String>) -> MetadataValue {
-        .object([(Array("code".utf8), .literal(String(code)))] + texts.map { (Array($0.key.utf8), .text(Array($0.value.utf8))) })
+    private static func report(_ code: Int, _ texts: KeyValuePairs<String, String>) -> ValueTree {
+        .object([.init("code", .literal(String(code)))] + texts.map { .init($0.key, .text($0.value)) })
     }
 
     // MARK: Encoding
 
-    func encode(_ value: MetadataValue, end: String = "") -> Bytes {
+    func encode(_ value: ValueTree, end: String = "") -> Bytes {
         var out = ByteBuffer()
         switch self {
         case .text: Self.writeText(value, into: &out)
-        case .json: Self.writeJSON(value, depth: nil, into: &out)
-        case .indentedJSON: Self.writeJSON(value, depth: 0, into: &out)
-        case .yaml: out.append(YAMLEmitter.text(of: value))
+        case .json, .indentedJSON: value.write(json: &out, isLikeGo: true, depth: self == .json ? nil : 0)
+        // The items of a list are records, whose fields have an order of their own.
+        case .yaml: out.append(YAMLWriter.text(of: value.sorted(insideLists: false)))
         }
         out.append(end)
         return Bytes(out.freeze())
     }
 
     /// Lines are in the order of their whole paths, in which `/a-b` comes before `/a/b`.
-    private static func writeText(_ value: MetadataValue, into out: inout ByteBuffer) {
-        guard value.members != nil else { return out.append(value.bytes) }
+    private static func writeText(_ value: ValueTree, into out: inout ByteBuffer) {
+        guard value.children != nil else { return out.append(value.stored) }
         var lines: [(path: [UInt8], value: [UInt8])] = []
-        func collect(_ value: MetadataValue, _ path: [UInt8]) {
-            guard let members = value.members else { return lines.append((path, value.bytes)) }
+        func collect(_ value: ValueTree, _ path: [UInt8]) {
+            guard let members = value.children else { return lines.append((path, value.stored)) }
             for (name, inner) in members { collect(inner, path + [MetadataPath.slash] + name) }
         }
         collect(value, [])
@@ -106,31 +107,5 @@ enum AnswerFormat: Hashable {
             out.append(value)
             out.append("\n")
         }
-    }
-
-    /// `depth` is nil for JSON without white space.
-    private static func writeJSON(_ value: MetadataValue, depth: Int?, into out: inout ByteBuffer) {
-        switch value {
-        case .text(let bytes): out.append(jsonString: String(decoding: bytes, as: UTF8.self), .html)
-        case .literal(let text): out.append(text)
-        case .null: out.append("null")
-        case .list(let items): writeJSON(items.map { ([], $0) }, isObject: false, depth: depth, into: &out)
-        case .object(let members): writeJSON(members, isObject: true, depth: depth, into: &out)
-        }
-    }
-
-    private static func writeJSON(_ members: [MetadataValue.Member], isObject: Bool, depth: Int?, into out: inout ByteBuffer) {
-        out.append(isObject ? "{" : "[")
-        for (position, member) in members.enumerated() {
-            if position > 0 { out.append(",") }
-            if let depth { out.append("\n" + String(repeating: "  ", count: depth + 1)) }
-            if isObject {
-                writeJSON(.text(member.name), depth: nil, into: &out)
-                out.append(depth == nil ? ":" : ": ")
-            }
-            writeJSON(member.value, depth: depth.map { $0 + 1 }, into: &out)
-        }
-        if let depth, !members.isEmpty { out.append("\n" + String(repeating: "  ", count: depth)) }
-        out.append(isObject ? "}" : "]")
     }
 }

@@ -2,6 +2,7 @@ import EtcdBase
 import EtcdHTTP
 import EtcdSystem
 import Service
+import TextFormats
 
 /// Serves those who write the metadata or watch over the service. It applies no rules and asks for no login. Loop's thread.
 final class ManageAPI: HTTPService {
@@ -49,14 +50,14 @@ final class ManageAPI: HTTPService {
 
     func responseWritable(_ stream: StreamHandle) {}
 
-    private func read(_ request: HTTPRequest, _ space: MetadataSpace, _ path: MetadataPath) throws(MetadFailure) -> MetadataValue? {
+    private func read(_ request: HTTPRequest, _ space: MetadataSpace, _ path: MetadataPath) throws(MetadFailure) -> ValueTree? {
         guard space == .rules else {
             var reader = TreeReader(store.state.tree(of: space))
             return try reader.value(at: path) ?? (path.names.isEmpty ? .object([]) : nil)
         }
         let (list, rules) = (request.queryValues("hosts").first ?? "", store.state.rules)
         let hosts = Set(list.isEmpty ? Array(rules.keys) : ManageWrite.names(in: list, trims: true))
-        return .sorted(hosts.compactMap { host in rules[host].map { (host, .list($0.rules().map(\.value))) } })
+        return .byKey(hosts.compactMap { host in rules[host].map { (host, .list($0.rules().map(\.value))) } })
     }
 
     private func write(_ request: HTTPRequest, _ space: MetadataSpace, _ path: MetadataPath) throws(MetadFailure) -> ManageWrite {
@@ -75,7 +76,7 @@ final class ManageAPI: HTTPService {
             // Without hosts nothing is deleted, as with a list of no names.
             return try ManageWrite(deleting: .root, subs: (request.queryValues("hosts").first ?? "") + ",", in: space)
         }
-        let value = try MetadataValue(json: request.body)
+        let value = try ValueTree(body: request.body)
         return try space == .rules ? ManageWrite(rules: value) : ManageWrite(putting: value, at: path, in: space, replaces: request.method == "POST")
     }
 

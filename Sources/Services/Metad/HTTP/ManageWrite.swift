@@ -1,4 +1,5 @@
 import EtcdBase
+import TextFormats
 
 /// What a request of the manage API does to the keys of one space. Decides which requests are valid.
 struct ManageWrite {
@@ -12,7 +13,7 @@ struct ManageWrite {
     private(set) var bytes = 0
 
     /// Data or mappings.
-    init(putting value: MetadataValue, at path: MetadataPath, in space: MetadataSpace, replaces: Bool) throws(MetadFailure) {
+    init(putting value: ValueTree, at path: MetadataPath, in space: MetadataSpace, replaces: Bool) throws(MetadFailure) {
         self.space = space
         if space == .mapping { try Self.checkMapping(value, at: path) }
         if replaces { cleared = [path] }
@@ -30,9 +31,9 @@ struct ManageWrite {
     }
 
     /// Replaces the list of each host that is named.
-    init(rules value: MetadataValue) throws(MetadFailure) {
+    init(rules value: ValueTree) throws(MetadFailure) {
         space = .rules
-        guard case .object(let hosts) = value else { throw .badJSON("an object with a list of rules for each host is expected") }
+        guard case .object = value, let hosts = value.children else { throw .badJSON("an object with a list of rules for each host is expected") }
         for (host, list) in hosts {
             let rules = try AccessTree.Rule.list(list)
             guard HostAddress(host) != nil else { throw MetadFailure(500, "rule's host \(MetadFailure.quote(host)) should be ip .") }
@@ -40,7 +41,7 @@ struct ManageWrite {
             if let again = rules.first(where: { !paths.insert(MetadataPath($0.path)).inserted }) {
                 throw MetadFailure(500, "AccessRule path [\(String(decoding: again.path, as: UTF8.self))] repeat define.")
             }
-            try put(.text(AnswerFormat.json.encode(.list(rules.map(\.value))).array), at: MetadataPath(names: [host]))
+            try put(.bytes(AnswerFormat.json.encode(.list(rules.map(\.value))).array), at: MetadataPath(names: [host]))
         }
     }
 
@@ -50,16 +51,16 @@ struct ManageWrite {
         }.filter { !$0.isEmpty }
     }
 
-    private mutating func put(_ value: MetadataValue, at path: MetadataPath) throws(MetadFailure) {
+    private mutating func put(_ value: ValueTree, at path: MetadataPath) throws(MetadFailure) {
         guard !path.isTooDeep else { throw .tooDeep }
         let key = path.bytes
-        bytes += key.count + value.bytes.count
+        bytes += key.count + value.stored.count
         guard bytes <= Self.bytesMax else {
             throw MetadFailure(413, "the keys and values are more than \(Self.bytesMax >> 20) MiB; send them in parts")
         }
-        guard let members = value.members else {
+        guard let members = value.children else {
             guard !key.isEmpty else { throw MetadFailure(400, "the root has no value of its own; send an object, or name a path") }
-            return puts[key] = value.bytes
+            return puts[key] = value.stored
         }
         for (name, inner) in members where !name.isEmpty {
             // A name may be a path of its own, but none that leads out of its place.
@@ -72,12 +73,12 @@ struct ManageWrite {
     }
 
     /// The first level has addresses, the second is an object, and the leaves are paths.
-    private static func checkMapping(_ value: MetadataValue, at path: MetadataPath) throws(MetadFailure) {
+    private static func checkMapping(_ value: ValueTree, at path: MetadataPath) throws(MetadFailure) {
         if let host = path.names.first, HostAddress(host) == nil { throw MetadFailure(500, "mapping's first level key should be ip .") }
-        guard case .object(let members) = value else {
+        guard case .object = value, let members = value.children else {
             guard path.names.count > 1 else { throw MetadFailure(500, "mapping data should be json object.") }
-            guard case .text(let link) = value, link.first == MetadataPath.slash else { throw MetadFailure(500, "mapping's value should be path .") }
-            guard !MetadataPath(link).isTooDeep else { throw .tooDeep }
+            guard case .text(let link) = value, link.utf8.first == MetadataPath.slash else { throw MetadFailure(500, "mapping's value should be path .") }
+            guard !MetadataPath(link.utf8).isTooDeep else { throw .tooDeep }
             return
         }
         for (name, inner) in members {

@@ -1,6 +1,7 @@
 import EtcdBase
 import EtcdHTTP
 import EtcdSystem
+import TextFormats
 
 /// The long polls. Decides which of them a change concerns, and when each is answered. Loop's thread.
 final class WaitingPolls: MetadataObserver, TimerHandler {
@@ -155,7 +156,7 @@ final class WaitingPolls: MetadataObserver, TimerHandler {
         do throws(MetadFailure) { return try poll.view.answer(poll.path, from: state.tree(of: .data)) != value(for: poll) } catch { return true }
     }
 
-    private func value(for poll: Poll) throws(MetadFailure) -> MetadataValue? {
+    private func value(for poll: Poll) throws(MetadFailure) -> ValueTree? {
         try store.state.view(of: poll.host)?.answer(poll.path, from: store.state.tree(of: .data))
     }
 

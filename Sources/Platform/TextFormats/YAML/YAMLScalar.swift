@@ -1,27 +1,18 @@
-import EtcdBase
-import TextFormats
-
-/// Decides whether a line of printable text needs quotes in YAML 1.1, which is what Kubernetes reads.
+/// Decides whether a reader of YAML 1.1, such as Go's, would take a text without quotes for a value of another type.
 enum YAMLScalar {
-    private static let words = Set(
-        ("y Y yes Yes YES n N no No NO true True TRUE false False FALSE on On ON off Off OFF ~ null Null NULL << "
-            + ".nan .NaN .NAN .inf .Inf .INF +.inf +.Inf +.INF -.inf -.Inf -.INF").split(separator: " ").map(String.init))
-
-    /// No part of it is syntax.
-    static func isPlain(_ text: String) -> Bool {
-        let bytes = Array(text.utf8) + [0x20]
-        guard bytes[0] != 0x20, text.utf8.last != 0x20, !"#,[]{}&*!|>'\"%@`".utf8.contains(bytes[0]) else { return false }
-        return !["---", "...", "- ", "? "].contains { bytes.starts(with: $0.utf8) } && !bytes.has([0x3A, 0x20]) && !bytes.has([0x20, 0x23])
-    }
+    /// Some readers ignore their case.
+    private static let words: Set<String> = [
+        "y", "yes", "n", "no", "true", "false", "on", "off", "~", "null", "<<", ".nan", ".inf", "+.inf", "-.inf", "+inf", "-inf", "+infinity", "-infinity",
+    ]
 
     /// Without quotes it would be a number, a date, true, false or null.
     static func hasAnotherType(_ text: String) -> Bool {
-        guard let first = text.utf8.first, !words.contains(text) else { return true }
+        guard let first = text.utf8.first, text.utf8.count > 9 || !words.contains(text.lowercased()) else { return true }
         guard isDigit(first) || "+-.".utf8.contains(first) else { return false }
         let bytes = text.utf8.filter { $0 != UInt8(ascii: "_") }
         let number = String(decoding: bytes, as: UTF8.self)
         if (try? GoText.int(number)) != nil || (try? GoText.uint(number)) != nil { return true }
-        if bytes.allSatisfy({ isDigit($0) || "+-.eE".utf8.contains($0) }), Double(number)?.isFinite == true { return true }
+        if bytes.allSatisfy({ isDigit($0) || "+-.eE".utf8.contains($0) }), Double(number) != nil { return true }
         return isSexagesimal(bytes[...]) || isDate(bytes[...])
     }
 

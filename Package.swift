@@ -107,7 +107,10 @@ let modules: [(tier: Tier, optimization: Optimization, name: String, dependencie
     ),
     (
         .logic, .speed, "Peer",
-        ["EtcdBase", "EtcdWire", "Raft", "Storage", "Membership", "Histories", "Replica", "EtcdSystem", "EtcdNetwork", "EtcdHTTP", "DataFiles"]
+        [
+            "EtcdBase", "EtcdWire", "Raft", "Storage", "Membership", "Histories", "Replica", "EtcdSystem", "EtcdNetwork", "EtcdHTTP", "Service",
+            "DataFiles",
+        ]
     ),
     (
         .logic, .speed, "MemberPages",

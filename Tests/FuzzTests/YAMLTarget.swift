@@ -1,5 +1,6 @@
 import MemberFlags
 
+@testable import CommandLine
 @testable import TextFormats
 
 extension FuzzTarget {

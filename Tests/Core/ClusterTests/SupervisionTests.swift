@@ -1,4 +1,5 @@
 import EtcdBase
+import EtcdWire
 import Membership
 import Testing
 

@@ -3,10 +3,10 @@ import EtcdNetwork
 import EtcdSystem
 import MemberFlags
 import Membership
-import Service
 
 @testable import Joining
 @testable import Member
+@testable import Service
 
 func configuration(_ arguments: String...) throws -> EtcdConfiguration {
     guard case .serve(let flags, _) = try EtcdInvocation(arguments: arguments, environment: []) else {

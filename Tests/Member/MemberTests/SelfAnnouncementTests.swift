@@ -3,12 +3,12 @@ import EtcdSystem
 import EtcdWire
 import MemberFlags
 import Membership
-import Service
 import TestSupport
 import Testing
 
 @testable import Joining
 @testable import Member
+@testable import Service
 
 /// A cluster that changes its members as it is asked to.
 private final class RunningMembers: MembershipCalls {

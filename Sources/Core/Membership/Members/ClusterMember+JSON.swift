@@ -44,62 +44,6 @@ extension ClusterMember {
     }
 }
 
-/// The contents of a member's JSON.
-package struct MemberDescription: Sendable, Equatable {
-    package var id: UInt64 = 0
-    package var name = ""
-    package var peerURLs: [String] = []
-    package var clientURLs: [String] = []
-    package var isLearner = false
-    /// Set in a configuration change that makes a learner a voter.
-    package var isPromotion = false
-    package var endsOnV2 = false
-    package var replaces: UInt64?
-    package var isNewcomer: Bool = false
-    package var site: String = ""
-    package var neverLeads: Bool = false
-    /// Set in a configuration change that makes a voter a learner: `Membership.votersSum` as its proposer saw it.
-    package var demotesFrom: UInt64?
-    /// Set in a configuration change that adds a learner to a cluster with sites.
-    package var isBesideStandby: Bool = false
-    /// Set in a configuration change that adds a learner, unless an upstream member has proposed it.
-    package var maxLearners: UInt64?
-
-    package init() {}
-
-    /// Ignores unknown fields. A missing field has its zero value.
-    package init(json text: RawSpan) throws(JSONError) {
-        var reader = try JSONReader(text)
-        try self.init(reading: &reader)
-    }
-
-    /// Reads the next object.
-    package init(reading reader: inout JSONReader) throws(JSONError) {
-        try reader.open()
-        var seen: UInt64 = 0
-        let names: StaticString =
-            "id,peerURLs,name,clientURLs,isLearner,isPromote,endsOnV2,replaces,isNewcomer,site,neverLeads,demotesFrom,maxLearners,besideStandby"
-        while let field = try reader.next(names, &seen) {
-            switch field {
-            case 0: if let value = try reader.uint64() { id = value }
-            case 1: try reader.read(list: &peerURLs)
-            case 2: if let value = try reader.string() { name = value }
-            case 3: try reader.read(list: &clientURLs)
-            case 4: if let value = try reader.bool() { isLearner = value }
-            case 5: if let value = try reader.bool() { isPromotion = value }
-            case 6: if let value = try reader.bool() { endsOnV2 = value }
-            case 7: replaces = try reader.uint64()
-            case 8: if let value = try reader.bool() { isNewcomer = value }
-            case 9: if let value = try reader.string() { site = value }
-            case 10: if let value = try reader.bool() { neverLeads = value }
-            case 11: demotesFrom = try reader.uint64()
-            case 12: maxLearners = try reader.uint64()
-            default: if let value = try reader.bool() { isBesideStandby = value }
-            }
-        }
-    }
-}
-
 extension ClusterMember {
     package init(_ description: MemberDescription) {
         self.init(
@@ -120,12 +64,6 @@ extension ClusterMember {
 }
 
 extension [ClusterMember] {
-    /// The body of GET /members and POST /members/promote (http.tsv), ascending by id.
-    package init(membersJSON text: RawSpan) throws(JSONError) {
-        self.init()
-        var reader = try JSONReader(text)
-        guard try reader.beginList() else { return }
-        while try reader.nextElement() { append(ClusterMember(try MemberDescription(reading: &reader))) }
-        sort { $0.id < $1.id }
-    }
+    /// Ascending by id.
+    package init(_ descriptions: [MemberDescription]) { self = descriptions.map(ClusterMember.init).ordered { $0.id < $1.id } }
 }

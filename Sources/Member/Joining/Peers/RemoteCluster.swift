@@ -56,20 +56,14 @@ package struct RemoteCluster: Equatable {
     }
 
     package static func ask(_ url: String, _ peers: some RemotePeers, _ timeout: Interval) -> Result<RemoteCluster, RemoteFailure> {
-        read(peers.get("/members", at: url, timeout: timeout))
+        read(peers.get(RemoteAnswer.membersPath, at: url, timeout: timeout))
     }
 
     static func read(_ outcome: Result<RemoteAnswer, RemoteFailure>) -> Result<RemoteCluster, RemoteFailure> {
-        switch outcome {
-        case .failure(let failure): return .failure(failure)
-        case .success(let answer):
-            guard answer.status == 200 else { return .failure(RemoteFailure(description: "HTTP status \(answer.status)\(answer.proxyNote)")) }
-            guard let id = answer.clusterID else { return .failure(RemoteFailure(description: "no cluster id in the answer\(answer.proxyNote)")) }
-            do throws(JSONError) {
-                return .success(RemoteCluster(id: id, members: try [ClusterMember](membersJSON: answer.body.span)))
-            } catch {
-                return .failure(RemoteFailure(description: "the list of members cannot be read: \(error)"))
-            }
+        Result { () throws(RemoteFailure) in
+            let answer: RemoteAnswer = try outcome.get().accepted()
+            guard let id = answer.clusterID else { throw RemoteFailure(description: "no cluster id in the answer\(answer.proxyNote)") }
+            return RemoteCluster(id: id, members: .init(try answer.members()))
         }
     }
 }

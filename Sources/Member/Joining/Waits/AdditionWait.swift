@@ -65,7 +65,7 @@ package struct AdditionWait {
         let initialID: MemberID? = flags.initialClusterState == .new ? try? InitialCluster(flags).me.id : nil
         if !flags.hasLog, initialID == nil { logger.info(Self.waitingText) }
         while true {
-            switch ask(client, loop) {
+            switch ask(client) {
             case .listed(let members):
                 let isInitialMember: Bool = members.contains { $0.id == initialID }
                 return isInitialMember ? flags : joining(members)
@@ -94,23 +94,11 @@ package struct AdditionWait {
 
     private var otherURLs: [TransportURL] { flags.initialCluster.filter { $0.name != flags.name }.flatMap(\.peerURLs) }
 
-    /// Asks all others at once, since some may be down or behind.
-    private func ask(_ client: PooledHTTPClient, _ loop: EventLoop) -> Finding {
-        let urls: [TransportURL] = otherURLs
-        var lists: [[ClusterMember]] = []
-        var request: HTTP1ClientRequest = HTTP1ClientRequest("GET", "/members")
-        let timeout: Interval = max(.seconds(2), flags.peerDialTimeout)
-        request.lookupTimeout = timeout
-        request.connectTimeout = timeout
-        request.limitSilence(to: timeout, total: timeout.scaled(by: 5))
-        for url in urls {
-            client.send(request, to: [url]) { outcome in
-                guard let response = try? outcome.get(), response.status == 200 else { return lists.append([]) }
-                lists.append((try? [ClusterMember](membersJSON: response.body.span)) ?? [])
-            }
-        }
-        let limit: Instant = Clock.now + timeout.scaled(by: 6)
-        while Clock.now < limit, lists.count < urls.count, !lists.joined().contains(where: isOwn) { loop.turn(until: limit) }
+    /// Some of the others may be behind.
+    private func ask(_ client: PooledHTTPClient) -> Finding {
+        func members(in answer: RemoteAnswer?) -> [ClusterMember] { .init((try? answer?.members()) ?? []) }
+        let outcomes = client.askPeers(at: otherURLs, timeout: max(.seconds(2), flags.peerDialTimeout)) { members(in: $0).contains(where: isOwn) }
+        let lists: [[ClusterMember]] = outcomes.values.map { members(in: try? $0.get()) }
         if let members = lists.first(where: { $0.contains(where: isOwn) }) { return .listed(members) }
         return lists.joined().isEmpty ? .noAnswer : .unlisted
     }

@@ -74,12 +74,8 @@ package struct FoundersWait {
 
     private func ask(_ question: Question, _ client: PooledHTTPClient) {
         question.askAt = nil
-        var request = HTTP1ClientRequest("GET", "/members")
-        request.lookupTimeout = timeout
-        request.connectTimeout = timeout
-        request.limitSilence(to: timeout, total: timeout.scaled(by: 5))
-        client.send(request, to: [question.url]) { [id = cluster.id, logger = probe.logger] outcome in
-            switch RemoteCluster.read(RemoteAnswer.of(outcome, from: question.url)) {
+        client.askPeer(at: question.url, timeout: timeout) { [id = cluster.id, logger = probe.logger] outcome in
+            switch RemoteCluster.read(outcome) {
             case .failure(let failure): question.failure = failure.description
             case .success(let running) where running.id == id && running.members.isEmpty: question.failure = "it has not read its members yet"
             case .success(let running):

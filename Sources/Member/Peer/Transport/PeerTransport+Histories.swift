@@ -6,6 +6,7 @@ import Histories
 import Membership
 import Raft
 import Replica
+import Service
 
 /// What a peer has told besides its headers. An upstream member has to be asked for its members, and a new site for its state.
 struct PeerDetails {
@@ -125,7 +126,7 @@ extension PeerTransport {
             if isDue { known.nextQuestion = .distantFuture }
         }
         guard isDue else { return }
-        var question = HTTP1ClientRequest("GET", peer.program == .upstream ? "/members" : PeerRoute.of(.peerState).path)
+        var question = HTTP1ClientRequest("GET", peer.program == .upstream ? RemoteAnswer.membersPath : PeerRoute.of(.peerState).path)
         question.limitSilence(to: limits.callTimeout)
         client.send(question, to: Array(urls.prefix(4)), bodyBytesMax: limits.callResponseBytesMax) { [weak self] result in
             guard let self, !isClosed else { return }
@@ -149,7 +150,7 @@ extension PeerTransport {
             let answerer: MemberHistory = PeerHeaders.history(of: peer.id) { response.header($0) }
             guard answerer.directory == peer.directory, answerer.origin == peer.origin else { return }
             if peer.program == .upstream {
-                known.members = try? [ClusterMember](membersJSON: response.body.span)
+                known.members = try? [ClusterMember]([MemberDescription](json: response.body.span))
             } else {
                 known.state = try? Sitepb.MemberState(decoding: response.body.span)
             }

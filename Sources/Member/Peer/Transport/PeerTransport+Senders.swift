@@ -3,6 +3,7 @@ import EtcdHTTP
 import EtcdSystem
 import Membership
 import Raft
+import Service
 
 /// Whose requests count. Anybody who reaches this port can send a request in the name of any member, unless TLS asks for a certificate.
 ///
@@ -64,22 +65,16 @@ extension PeerTransport {
             if !isAnyPeerActive { accept(id, claimed, isConfirmed: false) }
             return
         }
-        var question = HTTP1ClientRequest("GET", "/members")
-        question.limitSilence(to: limits.callTimeout)
-        client.send(question, to: [url]) { [weak self] result in
+        client.askPeer(at: url, timeout: limits.callTimeout) { [weak self] outcome in
             guard let self else { return }
-            if let members = members(in: result) { concluded(id, members) } else { ask(urls.dropFirst(), about: id, claimed) }
+            guard let answer = try? outcome.get(), answer.clusterID == identity.clusterID, let members = try? answer.members() else {
+                return ask(urls.dropFirst(), about: id, claimed)
+            }
+            concluded(id, .init(members))
         }
     }
 
     private var isAnyPeerActive: Bool { peers.values.contains { $0.activeSince != nil } }
-
-    private func members(in result: Result<PooledHTTPClient.Response, HTTP1ClientFailure>) -> [ClusterMember]? {
-        guard case .success(let response) = result, response.status == 200, response.header("x-etcd-cluster-id") == identity.clusterID.hex else {
-            return nil
-        }
-        return try? [ClusterMember](membersJSON: response.body.span)
-    }
 
     private func concluded(_ id: MemberID, _ members: [ClusterMember]) {
         guard !isClosed, link(to: id) == nil, !removed.contains(id) else { return }

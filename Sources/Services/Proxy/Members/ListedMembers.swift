@@ -16,19 +16,7 @@ struct ListedMembers {
 
     /// From GET /v2/members, where all count as voters.
     init(v2 text: RawSpan, isTLSDefault: Bool) throws(JSONError) {
-        var reader: JSONReader = try JSONReader(text)
-        var (list, seen): ([Etcdserverpb.Member], UInt64) = ([], 0)
-        try reader.open()
-        while try reader.next("members", &seen) != nil {
-            guard try reader.beginList() else { continue }
-            while try reader.nextElement() {
-                var (member, seenOfMember): (Etcdserverpb.Member, UInt64) = (Etcdserverpb.Member(), 0)
-                try reader.open()
-                while try reader.next("clientURLs", &seenOfMember) != nil { try reader.read(list: &member.clientURLs) }
-                list.append(member)
-            }
-        }
-        self.init(list, isTLSDefault: isTLSDefault)
+        self.init(try [MemberDescription](json: text).map(\.message), isTLSDefault: isTLSDefault)
     }
 
     /// A voter has not told its address yet.

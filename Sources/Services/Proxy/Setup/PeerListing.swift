@@ -2,6 +2,8 @@ import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
 import EtcdSystem
+import EtcdWire
+import Service
 
 /// Reads the member list at the members' peer URLs for `etcd --proxy`, and keeps the `ClusterFile` current.
 ///
@@ -12,7 +14,7 @@ package final class PeerListing: TimerHandler {
     private var urls: [TransportURL]
     private var hasWarnedOfFile: Bool = false
 
-    private var request = HTTP1ClientRequest("GET", "/members")
+    private var timeout: Interval = .zero
     private var unasked: [TransportURL] = []
     private var failures: Int = 0
     private var timer: TimerID = .none
@@ -31,7 +33,7 @@ package final class PeerListing: TimerHandler {
     /// `done` gets the voters' client URLs, or none after a failure. `timeout` applies to each peer. Only one read may run at a time.
     package func read(timeout: Interval, _ done: @escaping ([Endpoint]) -> Void) {
         self.done = done
-        request.deadline = timeout
+        self.timeout = timeout
         unasked = urls
         failures = 0
         askNext(after: "no peer URL is configured")
@@ -47,12 +49,9 @@ package final class PeerListing: TimerHandler {
         guard !unasked.isEmpty else { return }
         client.context.loop.cancel(timer)
         timer = client.context.loop.schedule(Clock.now + Self.attemptDelay, self)
-        client.send(request, to: [unasked.removeFirst()]) { [weak self, round] outcome in
+        client.askPeer(at: unasked.removeFirst(), timeout: timeout) { [weak self, round] outcome in
             guard let self, round == self.round else { return }
-            switch outcome {
-            case .failure(let failure): fail(failure.reason)
-            case .success(let response): use(response)
-            }
+            do throws(RemoteFailure) { use(try outcome.get().members()) } catch { fail(error.description) }
         }
     }
 
@@ -61,10 +60,9 @@ package final class PeerListing: TimerHandler {
         askNext(after: reason)
     }
 
-    private func use(_ response: PooledHTTPClient.Response) {
-        let found: MemberAddresses? = try? MemberAddresses(json: response.body.span)
-        let listed: [TransportURL] = found?.peerURLs.compactMap { try? TransportURL($0) } ?? []
-        guard response.status == 200, let found, !listed.isEmpty else { return fail("the response (status \(response.status)) lists no members") }
+    private func use(_ members: [MemberDescription]) {
+        let listed: [TransportURL] = members.flatMap(\.peerURLs).compactMap { try? TransportURL($0) }
+        guard !listed.isEmpty else { return fail("the response lists no members") }
         urls = listed
         do throws(FileError) {
             try file.save(listed)
@@ -73,7 +71,8 @@ package final class PeerListing: TimerHandler {
             if !hasWarnedOfFile { file.logger.warn("proxy failed to write cluster file", ["path": .string(file.path), "error": .error(error)]) }
             hasWarnedOfFile = true
         }
-        finish(found.clientURLs.map { Endpoint($0) })
+        // Learners refuse most requests.
+        finish(members.filter { !$0.isLearner }.flatMap(\.clientURLs).map { Endpoint($0) })
     }
 
     private func finish(_ endpoints: [Endpoint]) {

@@ -14,7 +14,7 @@ extension MachineRestore {
             try offline { () throws(ToolError) in try replacement.markFinished() }
             return Terminal.print("\(machine.name) has already joined, and gets the restored data when it runs\n")
         }
-        let state: Sitepb.MemberState? = machine.states(at: [restored.url])[restored.url]
+        let state: Sitepb.MemberState? = machine.peers.states(at: [restored.url])[restored.url]
         let view: ReplacedCluster = .init(machine, replacement.directories, machine.survey())
         let rebuiltFrom: Int64? = state?.descent.flatMap {
             $0.memberRevision > 0 && $0.replacedClusters.first == current?.cluster.rawValue ? $0.memberRevision : nil
@@ -43,13 +43,13 @@ extension MachineRestore {
     }
 
     /// Nil if this member has its place in the restored cluster, but has not started there yet. The restored member may still be starting.
-    private func awaitRestoredCluster() throws(ExitError) -> Machine.Answer? {
+    private func awaitRestoredCluster() throws(ExitError) -> PeerSurvey.Answer? {
         let limit: Instant = Clock.now + admin.wait
         let others: [TransportURL] = machine.knownURLs.filter { !machine.member.peerURLs.contains($0) }
         var hasToldOfWait: Bool = false
         while true {
-            let answers: [Machine.Answer] = machine.survey()
-            let waiting: [Machine.Answer] = waitingClusters(in: answers)
+            let answers: [PeerSurvey.Answer] = machine.survey()
+            let waiting: [PeerSurvey.Answer] = waitingClusters(in: answers)
             guard Set(waiting.map(\.cluster)).count < 2 else {
                 throw .refusal(
                     "different restores are waiting at \(waiting.map(\.url.text).joined(separator: ", ")). "
@@ -67,16 +67,16 @@ extension MachineRestore {
     }
 
     /// A member without data takes its place in a restored cluster by itself if it runs (`--join-when-added`). Only `join` keeps a copy.
-    private func hasJoinedByItself(_ answers: [Machine.Answer]) -> Bool {
+    private func hasJoinedByItself(_ answers: [PeerSurvey.Answer]) -> Bool {
         guard let current, machine.settings.joinsWhenAdded, replacement.directories.kept.isEmpty else { return false }
-        let others: [Machine.Answer] = answers.filter { $0.cluster == current.cluster && !machine.member.peerURLs.contains($0.url) }
+        let others: [PeerSurvey.Answer] = answers.filter { $0.cluster == current.cluster && !machine.member.peerURLs.contains($0.url) }
         guard let other = others.first(where: { $0.members.contains { $0.id == current.member.rawValue && $0.isRestored(in: current.cluster) } })
         else { return false }
         // Long after that restore, the user is more likely to have skipped a new one.
-        return Clock.wallNanoseconds / 1_000_000_000 - (machine.states(at: [other.url])[other.url]?.rewoundAt ?? 0) < 86_400
+        return Clock.wallNanoseconds / 1_000_000_000 - (machine.peers.states(at: [other.url])[other.url]?.rewoundAt ?? 0) < 86_400
     }
 
-    private func absenceOfRestore(_ answers: [Machine.Answer]) -> String {
+    private func absenceOfRestore(_ answers: [PeerSurvey.Answer]) -> String {
         let lead: String = "no restored cluster is waiting for \(machine.name)"
         func size(of cluster: ClusterID?) -> Int { answers.count { $0.cluster == cluster } }
         if let other = answers.first(where: { size(of: $0.cluster) > max(1, size(of: current?.cluster)) }) {
@@ -90,11 +90,11 @@ extension MachineRestore {
     }
 
     /// The answers from restored clusters other than this member's, in which this member is listed and has never run.
-    func waitingClusters(in answers: [Machine.Answer]) -> [Machine.Answer] {
+    func waitingClusters(in answers: [PeerSurvey.Answer]) -> [PeerSurvey.Answer] {
         answers.filter { $0.cluster != current?.cluster && awaitsThisMember($0) }
     }
 
-    private func awaitsThisMember(_ answer: Machine.Answer) -> Bool {
+    private func awaitsThisMember(_ answer: PeerSurvey.Answer) -> Bool {
         let isFromOtherMachine: Bool = !machine.member.peerURLs.contains(answer.url)
         guard isFromOtherMachine, let place = answer.members.first(where: machine.isOwn) else { return false }
         return place.isAwaited(in: answer.cluster)

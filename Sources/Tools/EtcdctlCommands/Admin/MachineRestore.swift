@@ -31,7 +31,7 @@ struct MachineRestore {
     // MARK: Restoring
 
     func restore(_ source: RestoreSource, keepsMembers: Bool) throws(ExitError) {
-        let answers: [Machine.Answer] = machine.survey()
+        let answers: [PeerSurvey.Answer] = machine.survey()
         if let waiting = waitingClusters(in: answers).first {
             throw .refusal(
                 "the cluster at \(waiting.url.text) is waiting for \(machine.name) to join. Only one machine runs restore: run join here. "
@@ -75,9 +75,9 @@ struct MachineRestore {
     private var ownEntry: String { machine.member.peerURLs.map { "\(machine.name)=\($0.text)" }.joined(separator: ",") }
 
     /// Members that the restored cluster does not list would never join it, and could keep the old cluster serving beside it.
-    private func checkNobodyIsLeftRunning(outside members: RestoredMembers, _ answers: [Machine.Answer]) throws(ExitError) {
+    private func checkNobodyIsLeftRunning(outside members: RestoredMembers, _ answers: [PeerSurvey.Answer]) throws(ExitError) {
         let listed: [TransportURL] = (members.voters + members.learners).flatMap(\.peerURLs)
-        let others: [Machine.Answer] = answers.filter { $0.sender != nil && $0.members.contains(where: machine.isOwn) }
+        let others: [PeerSurvey.Answer] = answers.filter { $0.sender != nil && $0.members.contains(where: machine.isOwn) }
         let leftOut: [String] = others.filter { !listed.contains($0.url) }.map(\.url.text)
         guard !leftOut.isEmpty else { return }
         throw .refusal(
@@ -87,8 +87,8 @@ struct MachineRestore {
     }
 
     /// One member's data may lack writes that a majority has acknowledged.
-    private func checkMajorityIsLost(_ answers: [Machine.Answer]) throws(ExitError) {
-        let others: [Machine.Answer] = answers.filter { $0.cluster == current?.cluster && !machine.member.peerURLs.contains($0.url) }
+    private func checkMajorityIsLost(_ answers: [PeerSurvey.Answer]) throws(ExitError) {
+        let others: [PeerSurvey.Answer] = answers.filter { $0.cluster == current?.cluster && !machine.member.peerURLs.contains($0.url) }
         let serving: [Etcdserverpb.Member] = others.compactMap(\.sender).filter { !$0.isLearner && !$0.clientURLs.isEmpty }
         guard let voterCount = others.map({ $0.members.count { !$0.isLearner } }).max(), serving.count > voterCount / 2 else { return }
         throw .refusal(
@@ -96,7 +96,7 @@ struct MachineRestore {
                 + "restore-member \(machine.name). If those members have lost their data, stop them first")
     }
 
-    private func restoredMembers(keepsCurrent: Bool, _ answers: [Machine.Answer], without lost: [String]) throws(ExitError) -> RestoredMembers {
+    private func restoredMembers(keepsCurrent: Bool, _ answers: [PeerSurvey.Answer], without lost: [String]) throws(ExitError) -> RestoredMembers {
         var members = RestoredMembers(voters: machine.settings.initialCluster)
         var origin: String = machine.settings.credentials.map { $0.path + "/members" } ?? "ETCD_INITIAL_CLUSTER"
         if keepsCurrent, let listed = currentMembers(answers) {
@@ -126,7 +126,7 @@ struct MachineRestore {
     }
 
     /// A running member is better informed than this machine's log, which may be lost or old.
-    private func currentMembers(_ answers: [Machine.Answer]) -> [Etcdserverpb.Member]? {
+    private func currentMembers(_ answers: [PeerSurvey.Answer]) -> [Etcdserverpb.Member]? {
         let lists: [[Etcdserverpb.Member]] = answers.filter { current == nil || $0.cluster == current?.cluster }.map(\.members).filter { !$0.isEmpty }
         func votes(_ list: [Etcdserverpb.Member]) -> Int { lists.count { $0.map(\.id) == list.map(\.id) } }
         return lists.max { votes($0) < votes($1) } ?? replacement.directories.loggedMembers
@@ -173,7 +173,7 @@ struct MachineRestore {
     func stop() throws(ExitError) {
         let limit: Instant = Clock.now + admin.wait
         try offline { () throws(ToolError) in try replacement.stopMembers(timeout: admin.wait) }
-        while let answer = machine.ask(machine.member.peerURLs).first {
+        while let answer = machine.peers.ask(machine.member.peerURLs).first {
             guard Clock.now < limit else {
                 throw .refusal(
                     "a member still answers at \(answer.url.text), but does not use \(machine.settings.dataDirectory). "

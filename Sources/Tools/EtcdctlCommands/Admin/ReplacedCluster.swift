@@ -10,17 +10,17 @@ struct ReplacedCluster {
     /// Nil if this machine has no data.
     private let owner: (member: MemberID, cluster: ClusterID)?
     private let members: [Etcdserverpb.Member]
-    private let answers: [Machine.Answer]
+    private let answers: [PeerSurvey.Answer]
     private let states: [TransportURL: Sitepb.MemberState]
     /// What this machine's member has, as far as it can be read.
     let own: StoredAmount?
 
-    init(_ machine: Machine, _ directories: MemberDirectories, _ all: [Machine.Answer]) {
+    init(_ machine: Machine, _ directories: MemberDirectories, _ all: [PeerSurvey.Answer]) {
         let owner: (member: MemberID, cluster: ClusterID)? = directories.owner(ofLog: machine.name)
         (self.machine, self.owner) = (machine, owner)
         answers = all.filter { answer in owner.map { $0.cluster == answer.cluster } ?? answer.members.contains(where: machine.isOwn) }
         members = directories.loggedMembers ?? answers.first?.members ?? []
-        states = machine.states(at: answers.map(\.url))
+        states = machine.peers.states(at: answers.map(\.url))
         let running: Sitepb.MemberState? = machine.member.peerURLs.lazy.compactMap { [states] in states[$0] }.first
         own = running.map(StoredAmount.init) ?? StoredAmount(directory: machine.settings.dataDirectory)
     }
@@ -29,7 +29,7 @@ struct ReplacedCluster {
 
     /// The names of the running voters that have the data, if they are a majority.
     var servingVoters: [String]? {
-        let working: [Machine.Answer] = answers.filter { states[$0.url].map { !$0.lacksData && !$0.fenced } ?? true }
+        let working: [PeerSurvey.Answer] = answers.filter { states[$0.url].map { !$0.lacksData && !$0.fenced } ?? true }
         let voters: [Etcdserverpb.Member] = working.compactMap(\.sender).filter { !$0.isLearner && !$0.clientURLs.isEmpty }
         guard let count = working.map({ $0.members.count { !$0.isLearner } }).max(), voters.count > count / 2 else { return nil }
         return voters.map(\.name)
@@ -62,7 +62,7 @@ struct ReplacedCluster {
     }
 
     private func silence(at urls: [TransportURL]) -> String? {
-        let reasons: [String] = urls.compactMap { machine.failures[$0] }
+        let reasons: [String] = urls.compactMap { machine.peers.failures[$0] }
         return reasons.count == urls.count ? reasons.first : nil
     }
 }

@@ -16,7 +16,7 @@ enum ClusterCommandsV2 {
         ) { invocation throws(ExitError) in
             let context = ContextV2(invocation)
             let client = try context.client(syncs: false)
-            let members: [MemberV2]
+            let members: [MemberDescription]
             do throws(KeysError) { members = try MemberV2.list(context, client) } catch {
                 Terminal.print("cluster may be unhealthy: failed to list members\n")
                 throw context.exit(error, ExitError.Status.badFeature)
@@ -39,7 +39,7 @@ enum ClusterCommandsV2 {
     /// By the first of its addresses that answers.
     private static func isHealthy(_ member: MemberDescription, _ context: ContextV2, _ client: KeysClient) -> Bool {
         guard !member.clientURLs.isEmpty else {
-            Terminal.print("member \(member.id) is unreachable: no available published client urls\n")
+            Terminal.print("member \(GoText.hex(member.id)) is unreachable: no available published client urls\n")
             return false
         }
         for url in member.clientURLs {
@@ -48,14 +48,14 @@ enum ClusterCommandsV2 {
                 client.use([address])
                 context.limit(client)
                 let isHealthy = try health(client)
-                Terminal.print("member \(member.id) is \(isHealthy ? "healthy: got healthy" : "unhealthy: got unhealthy") result from \(url)\n")
+                Terminal.print("member \(GoText.hex(member.id)) is \(isHealthy ? "healthy: got healthy" : "unhealthy: got unhealthy") result from \(url)\n")
                 return isHealthy
             } catch {
                 let reason = if case .unavailable(let reasons, _) = error { reasons.joined(separator: "; ") } else { error.description }
-                Terminal.print("failed to check the health of member \(member.id) on \(url): \(reason)\n")
+                Terminal.print("failed to check the health of member \(GoText.hex(member.id)) on \(url): \(reason)\n")
             }
         }
-        Terminal.print("member \(member.id) is unreachable: [\(member.clientURLs.joined(separator: " "))] are all unreachable\n")
+        Terminal.print("member \(GoText.hex(member.id)) is unreachable: [\(member.clientURLs.joined(separator: " "))] are all unreachable\n")
         return false
     }
 
@@ -80,15 +80,15 @@ enum ClusterCommandsV2 {
             let members = try plain { () throws(KeysError) in try MemberV2.list(context, client) }
             let leader = try plain("Failed to get leader:  ") { () throws(KeysError) in
                 try MemberV2.read(try context.ask(client, KeysCall("GET", "/v2/members/leader"), [200])) { reader throws(JSONError) in
-                    try MemberV2(reading: &reader)
+                    try MemberDescription(reading: &reader)
                 }
             }
             for member in members {
                 let urls = member.peerURLs.joined(separator: ",")
                 Terminal.print(
                     member.name.isEmpty
-                        ? "\(member.id)[unstarted]: peerURLs=\(urls)\n"
-                        : "\(member.id): name=\(member.name) peerURLs=\(urls) clientURLs=\(member.clientURLs.joined(separator: ",")) "
+                        ? "\(GoText.hex(member.id))[unstarted]: peerURLs=\(urls)\n"
+                        : "\(GoText.hex(member.id)): name=\(member.name) peerURLs=\(urls) clientURLs=\(member.clientURLs.joined(separator: ",")) "
                             + "isLeader=\(member.id == leader.id)\n")
             }
         }.countingItsArguments
@@ -106,9 +106,9 @@ enum ClusterCommandsV2 {
             var request = KeysCall("POST", "/v2/members", body: urls([context.arguments[1]]))
             request.isOnce = true
             let new = try plain { () throws(KeysError) in
-                try MemberV2.read(try context.ask(client, request, [201])) { reader throws(JSONError) in try MemberV2(reading: &reader) }
+                try MemberV2.read(try context.ask(client, request, [201])) { reader throws(JSONError) in try MemberDescription(reading: &reader) }
             }
-            Terminal.print("Added member named \(name) with ID \(new.id) to cluster\n")
+            Terminal.print("Added member named \(name) with ID \(GoText.hex(new.id)) to cluster\n")
             let members = try plain { () throws(KeysError) in try MemberV2.list(context, client) }
             let cluster = members.flatMap { member in member.peerURLs.map { "\(member.id == new.id ? name : member.name)=\($0)" } }
             Terminal.print(
@@ -128,9 +128,9 @@ enum ClusterCommandsV2 {
             }
             if let named = members.first(where: { $0.name == id }) {
                 Terminal.error(
-                    "Found a member named \(named.name); if this is correct, please use its ID, eg:\n\tetcdctl member remove \(named.id)\n")
+                    "Found a member named \(named.name); if this is correct, please use its ID, eg:\n\tetcdctl member remove \(GoText.hex(named.id))\n")
             }
-            guard members.contains(where: { $0.id == id }) else { throw refusal("Couldn't find a member in the cluster with an ID of \(id).") }
+            guard members.contains(where: { GoText.hex($0.id) == id }) else { throw refusal("Couldn't find a member in the cluster with an ID of \(id).") }
             var request = KeysCall("DELETE", "/v2/members/" + id)
             request.isOnce = true
             _ = try plain("Received an error trying to remove member \(id): ") { () throws(KeysError) in

@@ -77,7 +77,7 @@ final class ContextV2 {
     }
 
     private func sync(_ client: KeysClient) throws(ExitError) {
-        let listed: [MemberV2]
+        let listed: [MemberDescription]
         do throws(KeysError) { listed = try MemberV2.list(self, client) } catch {
             // Other failures are left to the command itself.
             if case .unavailable(_, areConnections: true) = error { throw exit(error, ExitError.Status.badConnection) }

@@ -3,29 +3,11 @@ import EtcdBase
 import EtcdClientCore
 import EtcdWire
 
-/// A member as the v2 API lists it.
-struct MemberV2 {
-    var id = ""
-    var name = ""
-    var peerURLs: [String] = []
-    var clientURLs: [String] = []
-
-    init(reading reader: inout JSONReader) throws(JSONError) {
-        guard try reader.beginObject() else { return }
-        var seen: UInt64 = 0
-        while let field = try reader.next("id,name,peerURLs,clientURLs", &seen) {
-            switch field {
-            case 0: id = try reader.string() ?? ""
-            case 1: name = try reader.string() ?? ""
-            case 2: try reader.read(list: &peerURLs)
-            default: try reader.read(list: &clientURLs)
-            }
-        }
-    }
-
-    static func list(_ context: ContextV2, _ client: KeysClient) throws(KeysError) -> [MemberV2] {
-        let body = try context.ask(client, KeysCall("GET", "/v2/members"), [200])
-        return try elements(of: "members", in: body) { reader throws(JSONError) in try MemberV2(reading: &reader) }
+/// Reads the answers of the v2 API that are not about keys.
+enum MemberV2 {
+    static func list(_ context: ContextV2, _ client: KeysClient) throws(KeysError) -> [MemberDescription] {
+        let body: Bytes = try context.ask(client, KeysCall("GET", "/v2/members"), [200])
+        do { return try .init(json: body.span) } catch { throw .unreadable }
     }
 
     /// The elements of a list that is a field of the answer.

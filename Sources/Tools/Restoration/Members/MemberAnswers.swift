@@ -3,15 +3,9 @@ import EtcdWire
 import Histories
 import Membership
 
-// The rules of the module `Cluster`, for tools that use the client library. Both modules have a type `ClusterMember`, so no file imports both.
+// The rules of the module `Membership`, for tools that use the client library. Both modules have a type `ClusterMember`, so no file imports both.
 
 extension [Etcdserverpb.Member] {
-    /// Reads the answer to GET /members at a peer URL. Nil if it is no list of members.
-    package init?(peerAnswer: RawSpan) {
-        guard let members = try? [ClusterMember](membersJSON: peerAnswer) else { return nil }
-        self.init(members)
-    }
-
     init(_ members: [ClusterMember]) {
         self = members.map { member in
             var message = Etcdserverpb.Member()

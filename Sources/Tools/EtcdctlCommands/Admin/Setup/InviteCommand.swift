@@ -36,7 +36,7 @@ enum InviteCommand {
         let (machine, credentials): (Machine, MachineCredentials) = try Machine.withCredentials(admin, for: "invite")
         let authorities: MachineAuthorities = try offline { () throws(ToolError) in try reported { try credentials.authorities() } }
         guard authorities.stage == .settled else { throw .refusal("the CA is being rotated. Run `rotate-ca finish` first") }
-        let own: Machine.Answer = try awaitOwnMember(machine, admin.wait)
+        let own: PeerSurvey.Answer = try awaitOwnMember(machine, admin.wait)
         let url: String = invited.peerURL.text
         let started: [Etcdserverpb.Member] = own.members.filter {
             !$0.clientURLs.isEmpty || $0.isAwaited(in: own.cluster) && MachineSettings.isName($0.name)
@@ -48,7 +48,7 @@ enum InviteCommand {
         }
         let replaced: Etcdserverpb.Member? = started.first { $0.name == invited.name && !$0.clientURLs.isEmpty }
         if replaced != nil {
-            guard machine.ask([invited.peerURL]).allSatisfy({ $0.cluster != own.cluster }) else {
+            guard machine.peers.ask([invited.peerURL]).allSatisfy({ $0.cluster != own.cluster }) else {
                 throw .refusal(
                     "\(invited.name) is a member, and is running. To replace its data, run `restore-member \(invited.name)` on its machine")
             }
@@ -61,13 +61,13 @@ enum InviteCommand {
     }
 
     /// It may have been started just now.
-    private static func awaitOwnMember(_ machine: Machine, _ wait: Interval) throws(ExitError) -> Machine.Answer {
+    private static func awaitOwnMember(_ machine: Machine, _ wait: Interval) throws(ExitError) -> PeerSurvey.Answer {
         let limit: Instant = Clock.now + min(wait, .seconds(10))
         while Clock.now < limit {
-            if let answer = machine.ask(machine.member.peerURLs).first, answer.sender != nil { return answer }
+            if let answer = machine.peers.ask(machine.member.peerURLs).first, answer.sender != nil { return answer }
             Waker().park(until: Clock.now + .milliseconds(250))
         }
-        let reason: String = machine.failures.values.first ?? "it has not received the cluster's data"
+        let reason: String = machine.peers.failures.values.first ?? "it has not received the cluster's data"
         throw .refusal("this machine's member \(machine.name) does not answer (\(reason)). Start it, or run this command on another member's machine")
     }
 

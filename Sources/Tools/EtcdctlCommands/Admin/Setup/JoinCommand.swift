@@ -9,6 +9,7 @@ import KeyTools
 import MemberFlags
 import Offline
 import Restoration
+import Service
 import TextFormats
 
 /// `etcd-admin join`: makes this machine a member, by an invitation or after a restore (`MachineRestore`).
@@ -101,24 +102,8 @@ struct JoinCommand {
 
     // MARK: The peer port
 
-    private func send(_ request: HTTP1ClientRequest, to url: TransportURL, as tls: TLSSettings) -> Result<
-        PooledHTTPClient.Response, HTTP1ClientFailure
-    > {
-        let credentials: TLSCredentials = .init(.client, tls, purpose: "connections to members", logger: Logger(level: .error))
-        var request: HTTP1ClientRequest = request
-        request.connectTimeout = .seconds(3)
-        return PooledHTTPClient.sendNow(request, to: [url], dialer: .secure(credentials, application: nil))
-    }
-
     private func members(as tls: TLSSettings, at urls: [TransportURL]) -> [Etcdserverpb.Member]? {
-        for url in urls {
-            guard let answer = try? send(HTTP1ClientRequest("GET", "/members"), to: url, as: tls).get(),
-                answer.header("x-etcd-cluster-id") == cluster.hex,
-                let members = [Etcdserverpb.Member](peerAnswer: answer.body.span), !members.isEmpty
-            else { continue }
-            return members
-        }
-        return nil
+        PeerSurvey(as: tls).ask(urls).first { $0.cluster == cluster && !$0.members.isEmpty }?.members
     }
 
     /// Returns the CA's key and the cluster's settings, and who has sent them. Asks again only while a member has no quorum.
@@ -127,9 +112,8 @@ struct JoinCommand {
         while true {
             var (failures, statuses): ([String], Set<Int>) = ([], [])
             for url in invitation.peerURLs {
-                let outcome: Result<PooledHTTPClient.Response, HTTP1ClientFailure> = send(.init("POST", Invitation.path), to: url, as: invitation.tls)
-                guard let failure = Machine.failure(outcome, at: url) else { return ((try? outcome.get().body.string) ?? "", url) }
-                failures.append("\(url.text): \(failure)")
+                let outcome: RemoteAnswer.Outcome = PeerSurvey(as: invitation.tls).send("POST", Invitation.path, to: url)
+                do throws(RemoteFailure) { return (try outcome.get().accepted().body.string, url) } catch { failures.append("\(url.text): \(error)") }
                 statuses.insert((try? outcome.get().status) ?? 0)
             }
             guard statuses.contains(503), !statuses.contains(403), Clock.now < limit else {

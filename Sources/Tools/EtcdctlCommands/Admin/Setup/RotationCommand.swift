@@ -7,6 +7,7 @@ import EtcdWire
 import KeyTools
 import MemberFlags
 import Offline
+import Service
 import TextFormats
 
 /// `etcd-admin rotate-ca`: sends each stage of `MachineAuthorities` to all current members. A removed machine gets nothing, and is distrusted at
@@ -83,7 +84,7 @@ struct RotationCommand {
     private func answeringMembers() throws(ExitError) -> [Etcdserverpb.Member] {
         let members: [Etcdserverpb.Member] = try admin.members().members.ordered { $0.id < $1.id }
         guard members.contains(where: machine.isOwn) else { throw .refusal("\(machine.name) is no longer a member. Run this on a member's machine") }
-        let answering: [TransportURL] = machine.ask(members.flatMap(url)).map(\.url)
+        let answering: [TransportURL] = machine.peers.ask(members.flatMap(url)).map(\.url)
         let silent: [Etcdserverpb.Member] = members.filter { !url(of: $0).contains(where: answering.contains) }
         guard silent.isEmpty else { throw .refusal("a rotation needs all members. Start or remove \(names(silent))\(machine.silenceNote)") }
         return members
@@ -95,20 +96,14 @@ struct RotationCommand {
         var hasChanged: Bool = false
         for member in members {
             guard let url = url(of: member).first else { continue }
-            let request: HTTP1ClientRequest = .init("PUT", MachineAuthorities.path, body: .bytes(Bytes(authorities.text)))
-            let outcome: Result<PooledHTTPClient.Response, HTTP1ClientFailure> = PooledHTTPClient.sendNow(request, to: [url], dialer: freshDialer)
-            if let failure = Machine.failure(outcome, at: url) {
+            // The own member replaces the certificate's file while this command runs.
+            let peers: PeerSurvey = .init(as: machine.settings.credentials?.peerTLS ?? TLSSettings())
+            let outcome: RemoteAnswer.Outcome = peers.send("PUT", MachineAuthorities.path, body: Bytes(authorities.text), to: url)
+            do throws(RemoteFailure) { hasChanged = try !outcome.get().accepted().body.isEmpty || hasChanged } catch {
                 let place: String = (try? outcome.get().status) == 409 ? "on the machine of \(Self.label(member))" : "again"
-                throw ExitError(ExitError.Status.error, "\(Self.label(member)) has not taken this step: \(failure). Run this command \(place)")
+                throw ExitError(ExitError.Status.error, "\(Self.label(member)) has not taken this step: \(error). Run this command \(place)")
             }
-            hasChanged = hasChanged || (try? outcome.get().body.isEmpty) == false
         }
         return hasChanged
-    }
-
-    /// The own member replaces the files while this command runs.
-    private var freshDialer: Dialer {
-        let tls: TLSSettings = machine.settings.credentials?.peerTLS ?? TLSSettings()
-        return .secure(TLSCredentials(.client, tls, purpose: "connections to members", logger: Logger(level: .error)), application: nil)
     }
 }

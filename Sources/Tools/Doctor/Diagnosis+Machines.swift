@@ -72,7 +72,7 @@ extension Diagnosis {
             : "this cluster has \(amountText), and \(others(at: moved))"
         let cure: String =
             "To finish the restore, run join on each machine that has not joined. It shows both sides' data, and keeps a copy. To undo the restore, "
-            + "run put-back on each machine that has joined. See docs/guide/restore.md, \"Restore on several machines\"."
+            + "or if join refuses to leave a serving majority, run put-back on each machine that has the restored data. See docs/guide/restore.md, \"Restore on several machines\"."
         let commands: [String] = joining.map { "\(admin) join  # on \(Self.word($0.label))" }
         explainAbsence(by: Finding(.restoreUnderWay, hasQuorum ? .warning : .critical, absent.map(\.id), evidence, cure: cure, commands: commands))
     }

@@ -224,10 +224,7 @@ def test_emptied_machines_found_nothing_beside_a_restored_cluster(machines, snap
         member.data.mkdir()
     for member in (m2, m3):
         member.spawn()
-    until(lambda: "run etcd-admin restore on a machine that has the data, and then etcd-admin join here" in m2.log() + m3.log(), m2.log)
-    for member in (m2, m3):
-        member.kill()
-        assert not (member.data / "member/wal").exists()
+        assert member.wait_exit() == 1 and "run etcd-admin restore on a machine that has the data, and then etcd-admin join here" in member.log()
     machines.change(m1, "restore", m1.data)
     for member in (m2, m3):
         machines.change(member, "join")

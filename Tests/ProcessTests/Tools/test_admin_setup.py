@@ -8,7 +8,9 @@ import subprocess
 
 import pytest
 
+from etcdtest import paths
 from etcdtest.machines import Machines, await_voters, finish
+from etcdtest.server import Server
 from etcdtest.waiting import throughout, until
 
 
@@ -203,6 +205,7 @@ def test_a_rotation_keeps_applications_working_and_distrusts_a_removed_machine(s
             from_outside(m3, login, "put", "key", "during", cacert=cacert, code=0)
         m3.admin("rotate-ca", "finish")
         assert ask(held, "GET", "/members") == 0
+        assert (tmp_path / "ca.pem").read_text().count("BEGIN") == 1
     assert status(m2, stolen, "GET", "/members") == 0
     assert not m4.accepts(f"--endpoints=https://{m1.address}:2379", "--insecure-skip-tls-verify", "get", "key")
     for machine in (m1, m2, m3):
@@ -214,3 +217,26 @@ def test_a_rotation_keeps_applications_working_and_distrusts_a_removed_machine(s
     for machine in (m1, m3):
         machine.admin("join")
     assert [machine.value("key") for machine in (m1, m2, m3)] == ["first"] * 3
+
+
+def test_a_mistyped_address_can_be_corrected_before_the_first_start(site):
+    m1 = site.machine(1)
+    m1.admin("init", "m1", site.machine(2).address)
+    m1.admin("init", "m1", m1.address)
+    assert m1.start().ctl("put", "key", "value") == "OK"
+
+
+def test_another_cluster_is_called_without_this_machines_certificates_and_data(site):
+    [m1] = site.found(1)
+    with Server(paths.OURS).start() as other:
+        m1.admin("--endpoints", other.address, "save", "other.db")
+        assert "leave out --endpoints" in m1.admin("--endpoints", other.address, "restore", "other.db", code=128).stderr
+    assert m1.value("key") == "first"
+
+
+def test_joining_another_cluster_shows_what_the_running_member_has(site):
+    [m1], m2 = site.found(1), site.machine(2)
+    m2.admin("init", m2.name, m2.address)
+    for key in "abc":
+        m2.start().ctl("put", key, "1")
+    assert "m2 has revision 4 and 3 keys. The inviting cluster has revision 2 and 1 key" in m2.join(m1.invite(m2), code=128).stderr

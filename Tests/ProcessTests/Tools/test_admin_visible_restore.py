@@ -125,3 +125,56 @@ def test_doctor_reports_unequal_quotas(site):
     m3.variables["ETCD_QUOTA_BACKEND_BYTES"] = "100000000"
     await_voters(m1, m2, m3.start())
     assert "unequal-quotas" in doctor(m1)
+
+
+@pytest.mark.parametrize("lost", ["member", ""], ids=["with credentials", "without"])
+def test_an_emptied_machine_does_not_complete_a_stale_rebuild(site, lost):
+    m1, m2, m3, m4, m5 = site.found(5)
+    m2.lose(lost)
+    for machine in (m3, m4, m5):
+        machine.stop()
+    m1.admin("restore", "/members/m1", "--without=m4,m5")
+    invitation = m1.invite(m2)
+    for machine in (m3, m4, m5):
+        machine.start()
+    m3.ctl("put", "key", "newer")
+    assert "the majority is not lost" in (m2.admin("join", code=1) if lost else m2.join(invitation, code=1)).stderr
+    assert "the majority is not lost" in m1.admin("invite", m2.name, m2.address, code=1).stderr
+    assert m5.value("key") == "newer"
+
+
+def test_a_survivor_with_newer_data_keeps_running_when_join_is_not_confirmed(site):
+    m1, m2, m3 = site.found(3)
+    m1.stop()
+    m2.ctl("put", "key", "newer")
+    m3.lose()
+    m1.admin("restore", "/members/m1")
+    invitation = m1.start().invite(m3)
+    for done in (m2.admin("join", code=128), m3.join(invitation, code=128)):
+        assert "has revision 2 and 1 key. A surviving member has revision 3 and 1 key" in done.stderr
+    assert m2.is_running and m2.log().count("starting etcd") == 1
+
+
+def test_the_guards_still_hold_after_the_question(site):
+    m1, m2, m3 = site.found(3)
+    for machine in (m2, m3):
+        machine.stop()
+    typed, terminal = pty.openpty()
+    command = [m1.programs / "etcd-admin", "restore", "/members/m1", "--without=m2,m3"]
+    process = subprocess.Popen(command, env=m1.variables, stdin=terminal, stderr=subprocess.PIPE, text=True)
+    site.callback(process.kill)
+    assert process.stderr.readline() == "Plan:\n"
+    m3.start()
+    m2.start().ctl("put", "key", "newer")
+    os.write(typed, b"y\n")
+    assert "would not include the running members" in finish(process, 1).stderr
+    os.close(typed)
+    os.close(terminal)
+    assert m1.value("key") == "newer"
+
+
+def test_only_one_of_two_simultaneous_restores_is_done(site):
+    m1, m2, _ = site.found(3)
+    m1.admin("save", "backup.db")
+    running = [machine.begin("etcd-admin", "restore", "backup.db") for machine in (m1, m2)]
+    assert sorted(finish(process, None).returncode for process in running) == [0, 1]

@@ -42,7 +42,7 @@ package struct FoundersWait {
     }
 
     /// Returns when all have answered, or when one answers for this cluster and knows a member that has started. Such a cluster is running, and its
-    /// list shows whether this member has run in it.
+    /// list shows whether this member has run in it. One answer that forbids a founding is enough too.
     package func answers() throws -> [FoundingCheck.Answer] {
         let questions: [Question] = try cluster.others.flatMap { member in try member.peerURLs.map { Question(member, try TransportURL($0)) } }
         guard !questions.isEmpty else { return [] }
@@ -60,7 +60,10 @@ package struct FoundersWait {
             let answers: [FoundingCheck.Answer] = questions.compactMap(\.answer)
             let silent: [Question] = questions.filter { question in !questions.contains { $0.member.id == question.member.id && $0.answer != nil } }
             let isRunning: Bool = answers.contains { $0.clusterID == cluster.id && $0.members.contains { !$0.clientURLs.isEmpty } }
-            if silent.isEmpty || isRunning { return answers }
+            let isRefused: Bool = answers.contains { answer in
+                if case .refusal = FoundingCheck.judge(me: cluster.me, cluster: cluster.id, dataDirectory: "", answer) { true } else { false }
+            }
+            if silent.isEmpty || isRunning || isRefused { return answers }
             // Those that have answered are asked again too, because they may have become a running cluster.
             for question in questions where question.askAt.map({ $0 <= Clock.now }) == true { ask(question, client) }
             if nextReport <= Clock.now {

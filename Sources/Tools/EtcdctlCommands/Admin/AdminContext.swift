@@ -99,7 +99,10 @@ struct AdminContext {
     func directories() throws(ExitError) -> MemberDirectories {
         let owner: FileOwner? = try owner()
         if let machine { return try machine.directories(owner: owner) }
-        for flag in ["founders", "data-dirs"] where command.text(flag).isEmpty { throw .arguments("--\(flag) is missing; see etcd-admin --help") }
+        for flag in ["founders", "data-dirs"] where command.text(flag).isEmpty {
+            let other: String = command.invocation.isGiven("endpoints") ? ". For the member on this machine, leave out --endpoints" : ""
+            throw .arguments("--\(flag) is missing; see etcd-admin --help" + other)
+        }
         var directories = try offline { () throws(ToolError) in
             try MemberDirectories(command.text("data-dirs"), founders: founders.map(\.name), others: joiners.map(\.name), owner: owner)
         }

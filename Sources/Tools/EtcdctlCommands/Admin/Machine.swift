@@ -42,12 +42,19 @@ final class Machine {
                     + "To found a cluster, run `init NAME ADDRESS`. Nothing was changed")
         }
         guard configuration.credentials != nil || environment.variables["ETCD_NAME"] != nil else { return nil }
+        guard !Self.namesOtherCluster(invocation, configuration, isOfUnit: environment.file != nil) else { return nil }
         (settings, isOfUnit) = (configuration, environment.file != nil)
         let tls: TLSSettings = configuration.peerSecurity.connecting(as: configuration.peerSecurity.identity)
         peers = PeerSurvey(as: tls, timeout: .seconds(1) + configuration.electionTimeout)
         do throws(TLSError) { if !tls.files.isEmpty { try peers.credentials.current() } } catch {
             throw .arguments("\(error.description). Mount the member's certificates at the same path for etcd-admin")
         }
+    }
+
+    /// A user on a member's machine may call any cluster, and must then get neither this one's certificates nor its data replaced.
+    private static func namesOtherCluster(_ invocation: Invocation, _ settings: EtcdConfiguration, isOfUnit: Bool) -> Bool {
+        guard invocation.isGiven("endpoints") else { return false }
+        return settings.credentials == nil ? isOfUnit : LocalLogin(endpoints: invocation.list("endpoints")) == nil
     }
 
     func directories(owner: FileOwner? = nil) throws(ExitError) -> MemberDirectories {

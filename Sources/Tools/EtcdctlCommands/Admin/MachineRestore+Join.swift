@@ -15,19 +15,11 @@ extension MachineRestore {
             return Terminal.print("\(machine.name) has already joined, and gets the restored data when it runs\n")
         }
         let state: Sitepb.MemberState? = machine.peers.states(at: [restored.url])[restored.url]
-        let view: ReplacedCluster = .init(machine, replacement.directories, machine.survey())
-        let rebuiltFrom: Int64? = state?.descent.flatMap {
-            $0.memberRevision > 0 && $0.replacedClusters.first == current?.cluster.rawValue ? $0.memberRevision : nil
+        let rebuild: Rebuild? = .init(at: restored.url, machine.peers, known: machine.knownURLs)
+        let offered: StoredAmount? = rebuild?.offered ?? state.map {
+            StoredAmount(revision: $0.descent?.ancestors.first?.sharedRevision ?? $0.revision, keys: $0.descent == nil ? nil : $0.keys)
         }
-        let offered: StoredAmount? = state.map {
-            StoredAmount(revision: rebuiltFrom ?? $0.descent?.ancestors.first?.sharedRevision ?? $0.revision, keys: $0.descent == nil ? nil : $0.keys)
-        }
-        let undo: String = "run `put-back \(current.map { Self.name(ofCopyOf: $0.cluster) } ?? "NAME")` on the machine at \(restored.url.text)"
-        if rebuiltFrom != nil, let serving = view.servingVoters, let offered {
-            throw .refusal(
-                "the majority is not lost: \(serving.joined(separator: ", ")) serve \(view.newest?.description ?? "the data"), and the cluster at "
-                    + "\(restored.url.text) was rebuilt from one member's \(offered). To keep the serving cluster, \(undo)")
-        }
+        let isConfirmed: Bool = try rebuild?.approve(own: nil, admin) ?? false
         try offline { () throws(ToolError) in
             try RejoiningData(replacement, name: machine.name).finish(memberID: place.id, clusterID: restored.cluster.rawValue)
         }
@@ -35,10 +27,7 @@ extension MachineRestore {
         // Only a stopped member shows the writes that it has stored and not applied.
         let own: StoredAmount? = StoredAmount(directory: machine.settings.dataDirectory)
         if let own, let offered { Terminal.error("\(machine.name) has \(own). The restored data has \(offered)\n") }
-        if let rebuiltFrom, let newest = [own, view.newest].compactMap({ $0 }).max(by: { $0.revision < $1.revision }), newest.revision > rebuiltFrom {
-            Terminal.error("A surviving member has \(newest), which is newer. To keep that, \(undo), and restore from the newer member\n")
-            try admin.confirm("Lose the newer writes?", otherwise: "lose the writes after revision \(rebuiltFrom)")
-        }
+        if let rebuild, !isConfirmed, rebuild.replaced == current?.cluster { try rebuild.approve(own: own, admin) }
         try commit("\(machine.name) joins cluster \(restored.cluster.hex), and gets the restored data from \(restored.url.text)")
     }
 

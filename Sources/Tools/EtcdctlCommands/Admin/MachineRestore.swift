@@ -32,22 +32,26 @@ struct MachineRestore {
 
     func restore(_ source: RestoreSource, keepsMembers: Bool) throws(ExitError) {
         let answers: [PeerSurvey.Answer] = machine.survey()
-        if let waiting = waitingClusters(in: answers).first {
-            throw .refusal(
-                "the cluster at \(waiting.url.text) is waiting for \(machine.name) to join. Only one machine runs restore: run join here. "
-                    + "To use another file, run restore again on that machine")
-        }
+        try checkNoRestoreIsWaiting(answers)
         let lost: [String] = admin.command.invocation.list("without")
         let hasCredentials: Bool = machine.settings.credentials != nil
         let members: RestoredMembers = try restoredMembers(keepsCurrent: keepsMembers || hasCredentials || !lost.isEmpty, answers, without: lost)
-        try checkNobodyIsLeftRunning(outside: members, answers)
-        if source.isOwnData(replacement.directories) { try checkMajorityIsLost(answers) }
+        func check(_ answers: [PeerSurvey.Answer]) throws(ExitError) {
+            try checkNobodyIsLeftRunning(outside: members, answers)
+            if source.isOwnData(replacement.directories) { try checkMajorityIsLost(answers) }
+        }
+        try check(answers)
         let view: ReplacedCluster = .init(machine, replacement.directories, answers)
         var turn: MemberStopTurn?
         defer { turn?.end() }
         let isPrepared: Bool = try source.prepare(replacement, members, view.plan(members), own: view.own, token: nil, replaces: view.fencedCluster) {
             () throws(ExitError) in
             turn = try takeTurn(in: view)
+            // The question, the build and the wait for the turn may each have taken minutes.
+            let present: [PeerSurvey.Answer] = machine.survey()
+            try checkNoRestoreIsWaiting(present)
+            try check(present)
+            if turn != nil { try checkNobodyHasLeft(view.running.answers, present) }
             try stop()
         }
         guard isPrepared else { return }
@@ -62,7 +66,7 @@ struct MachineRestore {
 
     /// A command on another machine may be counting on this member for the majority. Without one, nobody can be.
     private func takeTurn(in view: ReplacedCluster) throws(ExitError) -> MemberStopTurn? {
-        guard view.servingVoters != nil else { return nil }
+        guard view.running.servingVoters != nil else { return nil }
         var invocation: Invocation = admin.command.invocation
         _ = invocation.supply("command-timeout", "2s")
         let caller: AdminContext = try AdminContext(invocation)
@@ -70,6 +74,20 @@ struct MachineRestore {
         guard let client = try? caller.command.client() else { return nil }
         client.channel.onAttemptFailed = nil
         return (try? client.memberList()) == nil ? nil : try MemberStopTurn(caller)
+    }
+
+    private func checkNoRestoreIsWaiting(_ answers: [PeerSurvey.Answer]) throws(ExitError) {
+        guard let waiting = waitingClusters(in: answers).first else { return }
+        throw .refusal(
+            "the cluster at \(waiting.url.text) is waiting for \(machine.name) to join. Only one machine runs restore: run join here. "
+                + "To use another file, run restore again on that machine")
+    }
+
+    /// A member that another restore has stopped does not answer until it is started again.
+    private func checkNobodyHasLeft(_ earlier: [PeerSurvey.Answer], _ present: [PeerSurvey.Answer]) throws(ExitError) {
+        let others: [TransportURL] = earlier.map(\.url).filter { !machine.member.peerURLs.contains($0) }
+        guard let gone = others.first(where: { !present.map(\.url).contains($0) }) else { return }
+        throw .refusal("the member at \(gone.text) has stopped since the plan was made. If restore has run there, run join here. Otherwise try again")
     }
 
     private var ownEntry: String { machine.member.peerURLs.map { "\(machine.name)=\($0.text)" }.joined(separator: ",") }

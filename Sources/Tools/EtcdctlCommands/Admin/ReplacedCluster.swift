@@ -10,29 +10,17 @@ struct ReplacedCluster {
     /// Nil if this machine has no data.
     private let owner: (member: MemberID, cluster: ClusterID)?
     private let members: [Etcdserverpb.Member]
-    private let answers: [PeerSurvey.Answer]
-    private let states: [TransportURL: Sitepb.MemberState]
+    let running: RunningMembers
     /// What this machine's member has, as far as it can be read.
     let own: StoredAmount?
 
     init(_ machine: Machine, _ directories: MemberDirectories, _ all: [PeerSurvey.Answer]) {
         let owner: (member: MemberID, cluster: ClusterID)? = directories.owner(ofLog: machine.name)
         (self.machine, self.owner) = (machine, owner)
-        answers = all.filter { answer in owner.map { $0.cluster == answer.cluster } ?? answer.members.contains(where: machine.isOwn) }
-        members = directories.loggedMembers ?? answers.first?.members ?? []
-        states = machine.peers.states(at: answers.map(\.url))
-        let running: Sitepb.MemberState? = machine.member.peerURLs.lazy.compactMap { [states] in states[$0] }.first
-        own = running.map(StoredAmount.init) ?? StoredAmount(directory: machine.settings.dataDirectory)
-    }
-
-    var newest: StoredAmount? { (states.values.compactMap(StoredAmount.init) + [own].compactMap { $0 }).max { $0.revision < $1.revision } }
-
-    /// The names of the running voters that have the data, if they are a majority.
-    var servingVoters: [String]? {
-        let working: [PeerSurvey.Answer] = answers.filter { states[$0.url].map { !$0.lacksData && !$0.fenced } ?? true }
-        let voters: [Etcdserverpb.Member] = working.compactMap(\.sender).filter { !$0.isLearner && !$0.clientURLs.isEmpty }
-        guard let count = working.map({ $0.members.count { !$0.isLearner } }).max(), voters.count > count / 2 else { return nil }
-        return voters.map(\.name)
+        running = RunningMembers(all.filter { one in owner.map { $0.cluster == one.cluster } ?? one.members.contains(where: machine.isOwn) }, machine.peers)
+        members = directories.loggedMembers ?? running.answers.first?.members ?? []
+        let state: Sitepb.MemberState? = machine.member.peerURLs.lazy.compactMap { [running] in running.states[$0] }.first
+        own = state.map(StoredAmount.init) ?? StoredAmount(directory: machine.settings.dataDirectory)
     }
 
     /// Nil unless the data directory is that of the member at this address. A restore on a copy must not fence the original.
@@ -58,7 +46,7 @@ struct ReplacedCluster {
                 ? "After the restored cluster's first write, a member that still has the old data is fenced when it connects to it."
                 : "Nothing will be fenced. If other machines have members with the old data, make sure that they do not run.")
         if restored.voters.count == 2 { steps.append("The restored cluster has two voters, so it tolerates no failure until you add a third.") }
-        return RestorePlan(present: newest, steps: steps)
+        return RestorePlan(present: running.newest(beside: own), steps: steps)
     }
 
     private func silence(at urls: [TransportURL]) -> String? {

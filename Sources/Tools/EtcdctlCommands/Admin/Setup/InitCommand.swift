@@ -32,7 +32,9 @@ enum InitCommand {
     private static func found(_ setup: MachineSetup) throws(ExitError) {
         let name: String = setup.settings.name
         if let present = setup.present {
-            guard !setup.directories.hasData else { throw .refusal("this machine already has the member \(present.settings.name)") }
+            // A member with a mistyped address has never served.
+            let isCorrection: Bool = Files.stamp(present.foundingFile) != nil && present.settings.peerURL != setup.settings.peerURL
+            guard !setup.directories.hasData || isCorrection else { throw .refusal("this machine already has the member \(present.settings.name)") }
             // Otherwise this command was interrupted.
             guard Files.stamp(present.foundingFile) != nil else {
                 throw .refusal(
@@ -54,7 +56,7 @@ enum InitCommand {
             setup.settings.isInsecure
                 ? "Anyone who reaches port 2379 can read and change all data"
                 : "Clients verify the members with \(try HandedFiles.write(authorities))")
-        _ = try setup.install()
+        if let kept = try setup.install() { notes.append("The earlier data and credentials are kept as \(kept)") }
         let lines: [String] =
             ["Founded a cluster with the member \(name) at \(setup.settings.address)"] + notes + ["Start it with \(setup.startCommand)"]
         Terminal.print(lines.map { $0 + "\n" }.joined())

@@ -46,6 +46,10 @@ enum InviteCommand {
                 "the cluster has the member \(GoText.quote(other.name)) at \(other.peerURLs.joined(separator: ",")). Choose another name and address, "
                     + "or remove that member first")
         }
+        // Only this machine may still know the addresses of the members that the restore has left out.
+        if own.members.contains(where: { $0.peerURLs.contains(url) && $0.isAwaited(in: own.cluster) }) {
+            try Rebuild(at: own.url, machine.peers, known: machine.knownURLs)?.checkMajorityIsLost()
+        }
         let replaced: Etcdserverpb.Member? = started.first { $0.name == invited.name && !$0.clientURLs.isEmpty }
         if replaced != nil {
             guard machine.peers.ask([invited.peerURL]).allSatisfy({ $0.cluster != own.cluster }) else {

@@ -86,6 +86,10 @@ struct JoinCommand {
         let admin: AdminContext = calling(listed, credentials)
         if current != nil { try confirmReplacement(admin) }
         let awaited: Etcdserverpb.Member? = listed.first { $0.peerURLs.contains(settings.peerURL.text) && $0.isAwaited(in: cluster) }
+        if awaited != nil {
+            let known: [TransportURL] = listed.flatMap(\.peerURLs).compactMap { try? TransportURL($0) }
+            try Rebuild(at: url, PeerSurvey(as: credentials.peerTLS), known: known)?.approve(own: nil, admin)
+        }
         let id: UInt64 = if let awaited { awaited.id } else { try addLearner(admin) }
         try offline { () throws(ToolError) in
             let known: [EtcdConfiguration.Member] = listed.map { .init(name: $0.name, peerURLs: $0.peerURLs.compactMap { try? TransportURL($0) }) }
@@ -138,7 +142,8 @@ struct JoinCommand {
     }
 
     private func confirmReplacement(_ admin: AdminContext) throws(ExitError) {
-        let own: String = StoredAmount(directory: setup.directories.root)?.description ?? "data, and is running or cannot be read"
+        let state: Sitepb.MemberState? = setup.present.flatMap { PeerSurvey(as: $0.peerTLS).states(at: [$0.settings.peerURL]).values.first }
+        let own: String = (state.flatMap(StoredAmount.init) ?? StoredAmount(directory: setup.directories.root))?.description ?? "data that cannot be read"
         let other: String = StoredAmount.ask(try admin.command.client()).map { " The inviting cluster has \($0.amount)" } ?? ""
         Terminal.error("This machine's member \(setup.present?.settings.name ?? name) has \(own).\(other)\n")
         try admin.confirm("Put this machine's data aside?", otherwise: "put this machine's data aside, and join")
@@ -157,7 +162,7 @@ struct JoinCommand {
                 if try client.memberList().members.contains(where: { $0.id == earlier.id }) { _ = try client.memberRemove(earlier.id) }
             }
         }
-        return try admin.patiently("add \(name)") { client throws(ClientError) in
+        return try admin.patiently("add \(name)", whenDown: "Start or remove the members that `etcdctl doctor` reports as down") { client throws(ClientError) in
             if let added = try client.memberList().members.first(where: { $0.peerURLs.contains(url) }) { return added.id }
             return try client.memberAdd([url], learner: true).member?.id ?? 0
         }

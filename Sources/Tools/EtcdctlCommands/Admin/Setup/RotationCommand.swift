@@ -72,6 +72,10 @@ struct RotationCommand {
         }
         guard hasChanged else { throw .refusal("no rotation is under way. `rotate-ca start` begins one") }
         Terminal.print("\(names(members)) now use only \"\(present.newest.owner.commonName)\". Nobody with a certificate of the old CA is trusted\n")
+        let file: String = (try? HandedFiles.write(MachineAuthorities(only: present.newest))) ?? machine.settings.credentials?.authoritiesFile ?? ""
+        Terminal.print(
+            "\(file) has only the new CA. If a machine was removed or left out by a restore, give that file to all applications, because the "
+                + "members can no longer fence that machine\n")
     }
 
     private func names(_ members: [Etcdserverpb.Member]) -> String { members.map(Self.label).ordered().joined(separator: ", ") }

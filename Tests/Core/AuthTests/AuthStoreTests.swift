@@ -252,3 +252,42 @@ final class TestStore {
         #expect(error.bucket == "authUsers" && error.key == "alice")
     }
 }
+
+@Suite struct LargeRoleTests {
+    @Test(arguments: 1...10) func `large roles permit together what one role with all their permissions does`(seed: UInt64) throws {
+        var random = RandomSource(seed: seed)
+        let names = (100..<180).map(String.init)
+        let store = try TestStore.withUsers()
+        var granted: [String: [Authpb.Permission]] = [:]
+        for (role, count) in [("small", 3), ("large", 25), ("larger", 30)] {
+            try store.auth.addRole(Array(role.utf8), in: &store.backend)
+            try store.auth.grantRole(role, toUser: Array("alice".utf8), in: &store.backend)
+            for _ in 0..<count {
+                let first = Int.random(in: 0..<names.count, using: &random)
+                let last = first + Int.random(in: 0...3, using: &random)
+                granted[role, default: []].append(permission(names[first], last == first ? "" : last < names.count ? names[last] : "\0"))
+                try store.grant(granted[role]!.last!, role)
+            }
+        }
+        try store.auth.enable(in: &store.backend)
+        func compare() throws {
+            let merged = KeyIntervals(granted.values.joined())
+            for (place, key) in names.enumerated() {
+                for end in ["", "\0"] + names.dropFirst(place + 1).prefix(12) {
+                    #expect((store.may("alice", write: key, end) == nil) == merged.contains(key, end), "\(key) to \(end)")
+                }
+            }
+            let shared = try #require(try store.auth.readableKeys(store.auth.access(Bytes("alice").span, authRevision: store.auth.revision)))
+            #expect(shared.contains(merged) && merged.contains(shared))
+            #expect(shared.parts(ofPrefix: [0x31]).elementsEqual(merged.parts(ofPrefix: [0x31]), by: ==))
+        }
+        try compare()
+        store.auth = try AuthStore(from: store.backend)
+        try compare()
+        try store.auth.deleteRole(Array("large".utf8), in: &store.backend)
+        try store.auth.addRole(Array("large".utf8), in: &store.backend)
+        try store.auth.grantRole("large", toUser: Array("alice".utf8), in: &store.backend)
+        granted["large"] = nil
+        try compare()
+    }
+}

@@ -104,6 +104,7 @@ extension AuthStore {
         guard !isEnabled || name != Self.rootName else { throw .refused(.invalidAuthMgmt) }
         guard let position = roles.position(of: name) else { throw .refused(.roleNotFound) }
         roles.remove(at: position)
+        largeRoles[name] = nil
         backend.delete(.authRoles, key: name.rawSpan)
         for user in users.indices where removeRole(name, fromUserAt: user) { writeUser(users.names[user], in: &backend) }
         raiseRevision(in: &backend)
@@ -136,7 +137,8 @@ extension AuthStore {
         #if PLANTED_BUGS
             if PlantedBug.isActive(.permissionsCached) { return raiseRevision(in: &backend) }
         #endif
-        for user in users.indices where users[user].row.roles.contains(where: { Array($0.utf8) == name }) {
+        updateGrants(ofRoleAt: position)
+        for user in users.indices where users[user].row.roles.contains(where: { $0.utf8.elementsEqual(name) }) {
             updatePermissions(ofUserAt: user)
         }
         raiseRevision(in: &backend)

@@ -26,7 +26,7 @@ extension AuthStore {
     /// The same with the user's rights. Not for applying an entry: Go members know no rights.
     package func accessWithRights(_ user: RawSpan, authRevision: UInt64) -> KeyAccess {
         let access = access(user, authRevision: authRevision)
-        guard case .limited(let position) = access, users[position].rights.contains(.snapshot) else { return access }
+        guard case .limited(let position) = access, users[position].grants.rights.contains(.snapshot) else { return access }
         return .backup(user: position)
     }
 
@@ -40,7 +40,7 @@ extension AuthStore {
         switch access {
         case .unlimited: return
         case .limited(let user):
-            if !users[user].readable.contains(key, rangeEnd) || overlooks(.read, of: user, key, rangeEnd) { throw .refused(.permissionDenied) }
+            if !users[user].grants.readable.contains(key, rangeEnd) || overlooks(.read, of: user, key, rangeEnd) { throw .refused(.permissionDenied) }
         case .backup(let user): if !Self.isReadOfBackup(key, rangeEnd) { try checkRead(.limited(user: user), key, rangeEnd) }
         case .none(let reason): throw .refused(reason)
         }
@@ -50,7 +50,7 @@ extension AuthStore {
     package func readableKeys(_ access: KeyAccess) throws(AuthError) -> KeyIntervals? {
         switch access {
         case .unlimited: return nil
-        case .limited(let user), .backup(let user): return users[user].readable
+        case .limited(let user), .backup(let user): return users[user].grants.readable
         case .none(let reason): throw .refused(reason)
         }
     }
@@ -59,7 +59,7 @@ extension AuthStore {
         switch access {
         case .unlimited: return
         case .limited(let user), .backup(let user):
-            if !users[user].writable.contains(key, rangeEnd) || overlooks(.write, of: user, key, rangeEnd) { throw .refused(.permissionDenied) }
+            if !users[user].grants.writable.contains(key, rangeEnd) || overlooks(.write, of: user, key, rangeEnd) { throw .refused(.permissionDenied) }
         case .none(let reason): throw .refused(reason)
         }
     }
@@ -90,7 +90,7 @@ extension AuthStore {
 
     /// For work on the cluster that any of these rights allows.
     package func checkAdmin(_ user: RawSpan, or rights: [ClusterRight]) throws(AuthError) {
-        if let position = users.position(of: user), users[position].rights.contains(where: { rights.contains($0) }) { return }
+        if let position = users.position(of: user), users[position].grants.rights.contains(where: { rights.contains($0) }) { return }
         try checkAdmin(user)
     }
 

@@ -15,15 +15,27 @@ package struct AuthStore: Sendable {
     package internal(set) var revision: UInt64 = 1
     var users = NamedRows<User>()
     var roles = NamedRows<Authpb.Role>()
+    /// What each role with many permissions permits, by its name. Its users share that.
+    var largeRoles: [[UInt8]: Grants] = [:]
+
+    struct Grants: Sendable {
+        var readable = KeyIntervals()
+        var writable = KeyIntervals()
+        var rights: [ClusterRight] = []
+
+        init(_ granted: [Authpb.Permission] = [], sharing others: [Grants] = []) {
+            readable = KeyIntervals(granted.filter { $0.permType == .read || $0.permType == .readwrite }, sharing: others.map(\.readable))
+            writable = KeyIntervals(granted.filter { $0.permType == .write || $0.permType == .readwrite }, sharing: others.map(\.writable))
+            rights = granted.compactMap { ClusterRight($0) } + others.flatMap(\.rights)
+        }
+    }
 
     struct User: Sendable {
         var row: Authpb.User
         /// Has the role `root`, which permits everything.
         var isAdmin = false
         /// What the user's roles permit together.
-        var readable = KeyIntervals()
-        var writable = KeyIntervals()
-        var rights: [ClusterRight] = []
+        var grants: Grants = .init()
         /// The user has had the present password since this revision, or for longer. Members differ in it, so that no entry may depend on it.
         private(set) var passwordSince: UInt64
         private(set) var passwordMark: UInt64
@@ -55,6 +67,7 @@ package struct AuthStore: Sendable {
         }
         for (name, row) in try Self.rows(of: .authRoles, in: backend, Authpb.Role.self) { roles.set(name, row) }
         for (name, row) in try Self.rows(of: .authUsers, in: backend, Authpb.User.self) { users.set(name, User(row: row, since: revision)) }
+        for position in roles.indices { updateGrants(ofRoleAt: position) }
         for position in users.indices { updatePermissions(ofUserAt: position) }
     }
 
@@ -102,11 +115,14 @@ package struct AuthStore: Sendable {
     /// To be called after the user's roles, or a role's permissions, have changed.
     mutating func updatePermissions(ofUserAt position: Int) {
         let names = users[position].row.roles.map { Array($0.utf8) }
-        let granted: [Authpb.Permission] = permissions(ofUserAt: position)
+        let own: [Authpb.Permission] = names.filter { largeRoles[$0] == nil }.compactMap { roles.position(of: $0) }.flatMap { roles[$0].keyPermission }
         users[position].isAdmin = names.contains(Self.rootName)
-        users[position].rights = granted.compactMap { ClusterRight($0) }
-        users[position].readable = KeyIntervals(granted.filter { $0.permType == .read || $0.permType == .readwrite })
-        users[position].writable = KeyIntervals(granted.filter { $0.permType == .write || $0.permType == .readwrite })
+        users[position].grants = Grants(own, sharing: names.compactMap { largeRoles[$0] })
+    }
+
+    /// To be called after the role's permissions have changed, and before its users are updated.
+    mutating func updateGrants(ofRoleAt position: Int) {
+        largeRoles[roles.names[position]] = roles[position].keyPermission.count > 16 ? Grants(roles[position].keyPermission) : nil
     }
 
     /// Role by role. A role that does not exist permits nothing, except `root`, which needs no row.

@@ -33,12 +33,21 @@ package struct KeyIntervals: Sendable, Equatable {
     }
 
     private var intervals: [KeyInterval] = []
+    /// The keys of large roles. They are not merged into `intervals`, which would take memory and time for each of their users.
+    private var shared: [KeyIntervals] = []
 
     package init() {}
 
-    package init(_ permissions: some Sequence<Authpb.Permission>) {
-        let sorted = permissions.compactMap { KeyInterval($0) }.sorted { $0.start.compare($1.start.rawSpan) < 0 }
-        for interval in sorted {
+    package init(_ permissions: some Sequence<Authpb.Permission>) { self.init(merging: permissions.compactMap { KeyInterval($0) }) }
+
+    init(_ permissions: [Authpb.Permission], sharing others: [KeyIntervals]) {
+        self.init(permissions)
+        shared = others.filter { !$0.isEmpty }
+        if intervals.isEmpty, shared.count == 1 { self = shared[0] }
+    }
+
+    private init(merging all: [KeyInterval]) {
+        for interval in all.sorted(by: { $0.start.compare($1.start.rawSpan) < 0 }) {
             if let last = intervals.last, last.reaches(interval.start) {
                 if !last.reaches(interval.end) { intervals[intervals.count - 1].end = interval.end }
             } else {
@@ -47,10 +56,17 @@ package struct KeyIntervals: Sendable, Equatable {
         }
     }
 
-    package var isEmpty: Bool { intervals.isEmpty }
+    private var merged: [KeyInterval] { shared.isEmpty ? intervals : KeyIntervals(merging: intervals + shared.flatMap(\.intervals)).intervals }
+
+    package var isEmpty: Bool { intervals.isEmpty && shared.isEmpty }
 
     /// Whether all keys that a request names are included. `rangeEnd` has the three forms above.
     package func contains(_ key: RawSpan, _ rangeEnd: RawSpan) -> Bool {
+        guard shared.isEmpty else { return containsInParts(key.array, rangeEnd) }
+        return containsAlone(key, rangeEnd)
+    }
+
+    private func containsAlone(_ key: RawSpan, _ rangeEnd: RawSpan) -> Bool {
         guard let position = lastPosition(startingBy: key) else { return false }
         guard let end = intervals[position].end else { return true }
         if rangeEnd.isEmpty { return key.compare(end.rawSpan) < 0 }
@@ -58,8 +74,24 @@ package struct KeyIntervals: Sendable, Equatable {
         return key.compare(end.rawSpan) < 0 && rangeEnd.compare(end.rawSpan) <= 0
     }
 
+    /// A range may go on in another role where one role's interval ends.
+    private func containsInParts(_ first: [UInt8], _ rangeEnd: RawSpan) -> Bool {
+        var key: [UInt8] = first
+        while true {
+            var reached: [UInt8] = key
+            for part in [self] + shared {
+                if part.containsAlone(key.rawSpan, rangeEnd) { return true }
+                if let end = part.lastPosition(startingBy: key.rawSpan).flatMap({ part.intervals[$0].end }), reached.compare(end.rawSpan) < 0 { reached = end }
+            }
+            guard reached != key else { return false }
+            key = reached
+        }
+    }
+
     package func contains(_ other: KeyIntervals) -> Bool {
-        other.intervals.allSatisfy { interval in lastPosition(startingBy: interval.start.rawSpan).map { intervals[$0].reaches(interval.end) } == true
+        other.merged.allSatisfy { interval in
+            let end: [UInt8] = interval.end ?? [0]
+            return contains(interval.start.rawSpan, end.rawSpan)
         }
     }
 
@@ -75,7 +107,7 @@ package struct KeyIntervals: Sendable, Equatable {
     /// The included keys that have the prefix and do not come before `first`, as ranges in ascending order. An end of `\0` is none.
     package func parts(ofPrefix prefix: [UInt8], from first: [UInt8] = []) -> [(start: [UInt8], end: [UInt8])] {
         let (first, last) = (first.compare(prefix.rawSpan) > 0 ? first : prefix, Self.end(ofPrefix: prefix))
-        return intervals.compactMap { interval in
+        return merged.compactMap { interval in
             let start = interval.start.compare(first.rawSpan) > 0 ? interval.start : first
             guard let end = interval.reaches(last) ? last : interval.end else { return (start, [0]) }
             return start.compare(end.rawSpan) < 0 ? (start, end) : nil

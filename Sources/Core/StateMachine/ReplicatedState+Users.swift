@@ -14,7 +14,7 @@ extension ReplicatedState {
         do throws(AuthError) { try auth.checkRead(access, key, rangeEnd) } catch { throw CallError(error) }
     }
 
-    func checkDelete(
+    package func checkDelete(
         _ access: AuthStore.KeyAccess, _ delete: Etcdserverpb.DeleteRangeRequest.View, in message: RawSpan
     ) throws(CallError) {
         let (key, end) = (message.subscripted(delete.key), message.subscripted(delete.rangeEnd))

@@ -160,9 +160,12 @@ extension Replica {
         let delete: Etcdserverpb.DeleteRangeRequest.View
         do throws(WireError) { delete = try .init(decoding: message) } catch { throw .malformed(error) }
         do throws(StoreError) { try RequestValidation.check(delete) } catch { throw CallError(error) }
-        let bytes: Int = state.store.deletionBytes(delete, in: message)
-        try checkMemory(deletionBytes: bytes)
-        try checkRoom(forDeletion: bytes)
+        // Counting may look at many keys. A deletion that its user may not make is refused where it would have its effect.
+        if !state.auth.isEnabled || (try? state.checkDelete(state.auth.access(user(of: request, batch)), delete, in: message)) != nil {
+            let bytes: Int = state.store.deletionBytes(delete, in: message)
+            try checkMemory(deletionBytes: bytes)
+            try checkRoom(forDeletion: bytes)
+        }
         try proposeWrite(message, field: RequestField.deleteRange, request, batch)
     }
 

@@ -65,8 +65,8 @@ enum TxnText {
         let words: [String]
         do throws(ExitError) { words = try Words.split(line) } catch { throw .input("invalid txn request: \(line) (\(error.message))") }
         guard words.count >= 2 else { throw .input("invalid txn compare request: \(line)") }
-        let commands = ["get": GetCommand.command, "put": PutCommand.command, "del": DelCommand.command]
-        guard let command = commands[words[0]] else { throw .input("invalid txn request: \(line)") }
+        let commands: [String: () -> Command] = ["get": { GetCommand.command }, "put": { PutCommand.command }, "del": { DelCommand.command }]
+        guard let command = commands[words[0]]?() else { throw .input("invalid txn request: \(line)") }
         let input: CommandInput
         do throws(CommandMistake) { input = try command.parse(Array(words.dropFirst())) } catch {
             throw .input("invalid txn request: \(line) (\(error.text))")

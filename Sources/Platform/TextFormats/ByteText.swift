@@ -1,5 +1,4 @@
-import Glibc
-import TextFormats
+import EtcdBase
 
 /// Keeps any bytes in a `String`, so that a key or value that is no UTF-8 passes the parsers of command lines unchanged.
 ///
@@ -32,17 +31,11 @@ package enum ByteText {
     }
 
     /// The text means its own UTF-8.
-    package static func isPlain(_ text: String) -> Bool { !text.unicodeScalars.contains(where: standsForByte) }
+    package static func isPlain(_ text: String) -> Bool {
+        let bytes: [UInt8] = Array(text.utf8)
+        // Each character of plane 16 begins with this byte.
+        return bytes.rawSpan.position(of: 0xF4) == nil || !text.unicodeScalars.contains(where: standsForByte)
+    }
 
     private static func standsForByte(_ scalar: Unicode.Scalar) -> Bool { scalar.value >= base + 0x80 }
-
-    /// The last arguments of this process as they were given. The standard library has put U+FFFD in place of bytes that are no UTF-8.
-    static func exact(_ arguments: [String]) -> [String] {
-        let all = Swift.CommandLine.arguments
-        guard all.suffix(arguments.count).elementsEqual(arguments) else { return arguments }
-        return (all.count - arguments.count..<all.count).map { index in
-            guard let start = unsafe Swift.CommandLine.unsafeArgv[index] else { return all[index] }
-            return text(unsafe Array(UnsafeRawBufferPointer(start: start, count: strlen(start))))
-        }
-    }
 }

@@ -1,12 +1,13 @@
 import CommandLine
 import EtcdBase
+import TextFormats
 
 /// Splits a line of an interactive command into words, which are separated by white space or in quotes. Lines and words are `ByteText`.
-enum Words {
-    static func isBlank(_ byte: UInt8) -> Bool { byte == UInt8(ascii: " ") || byte == 9 || byte == 10 || byte == 13 }
+package enum Words {
+    package static func isBlank(_ byte: UInt8) -> Bool { byte == UInt8(ascii: " ") || byte == 9 || byte == 10 || byte == 13 }
 
     /// Removes Unicode white space from both ends, as etcd's tool does. Text that is pasted from a web page often ends in a no-break space.
-    static func trimmed(_ line: String) -> String {
+    package static func trimmed(_ line: String) -> String {
         var scalars: Substring.UnicodeScalarView = line[...].unicodeScalars.drop(while: isWhiteSpace)
         while scalars.last.map(isWhiteSpace) == true { scalars.removeLast() }
         return String(scalars)
@@ -20,7 +21,7 @@ enum Words {
     }
 
     /// Refuses quotes whose meaning would have to be guessed. One inside a word is a character like any other.
-    static func split(_ line: String) throws(ExitError) -> [String] {
+    package static func split(_ line: String) throws(ExitError) -> [String] {
         var words: [String] = []
         var rest = ByteText.bytes(line)[...]
         while true {
@@ -44,7 +45,7 @@ enum Words {
     }
 
     /// Decodes a string of Go at the start of `text`. Returns it and the rest of `text`.
-    static func quoted(_ text: ArraySlice<UInt8>) -> ([UInt8], ArraySlice<UInt8>)? {
+    package static func quoted(_ text: ArraySlice<UInt8>) -> ([UInt8], ArraySlice<UInt8>)? {
         text.first == UInt8(ascii: "\"") || text.first == UInt8(ascii: "`") ? enclosed(text) : nil
     }
 

@@ -370,7 +370,7 @@ def test_noop_prints_a_diff_that_patch_accepts_and_changes_nothing(confd):
 @ours_only
 @pytest.mark.parametrize("form, good, bad", [
     ("json", '{"a": [1, "x"]}\n', ['{"a":\n VALUE}', "{}\n{}", '["VALUE",\n]']),
-    ("yaml", "a: 1\n---\n- b\n", ["a: 1\nb: VALUE: x", "---\n--- [VALUE}"]),
+    ("yaml", "a: 1\n---\n- b\n", ["a: 1\nb: VALUE: x", "---\n--- [VALUE}", "\n" + "[" * 101 + "]" * 101]),
     ("toml", "[a]\nb = 1\n", ["[a]\nb = VALUE"]),
     ("xml", '<?xml version="1.0"?><!-- < --><a b="&lt;"><c/>&#x41;<![CDATA[&]]></a>',
      ["<a>\n</VALUE>", "<a>\n&VALUE</a>", "\n<a b=VALUE/>", "\n<a>"])])

@@ -26,6 +26,7 @@ package struct YAMLParser: ~Copyable {
     private var laterRoots: [YAMLNode] = []
 
     private static let depthMax = 32
+    private static let checkedDepthMax: Int = 100
     /// What all aliases together may expand to. A few lines of nested aliases can stand for billions of values.
     private static let aliasedBytesMax = 1 << 20
     /// What a value counts beyond its text.
@@ -34,7 +35,7 @@ package struct YAMLParser: ~Copyable {
     /// The content of the first document in `bytes`; an empty text is an empty map.
     package static func parse(_ bytes: [UInt8]) throws(YAMLError) -> YAMLNode { try document(bytes).root }
 
-    /// The line of the first mistake in the syntax of any document; nil if there is none. Nothing is built, so there are no limits.
+    /// The line of the first mistake in the syntax of any document; nil if there is none. Nothing is built, so only the depth is limited.
     package static func faultyLine(in bytes: [UInt8]) -> Int? {
         var parser = YAMLParser(bytes)
         return parser.skipAll(bytes)?.line
@@ -45,7 +46,18 @@ package struct YAMLParser: ~Copyable {
         defer { dropEvent() }
         return unsafe bytes.withUnsafeBufferPointer { text in
             unsafe yaml_parser_set_input_string(parser, text.baseAddress, text.count)
-            do throws(YAMLError) { while try advance(before: YAML_STREAM_END_EVENT) {} } catch { return error }
+            var depth: Int = 0
+            do throws(YAMLError) {
+                while try advance(before: YAML_STREAM_END_EVENT) {
+                    switch unsafe event.type {
+                    case YAML_SEQUENCE_START_EVENT, YAML_MAPPING_START_EVENT: depth += 1
+                    case YAML_SEQUENCE_END_EVENT, YAML_MAPPING_END_EVENT: depth -= 1
+                    default: break
+                    }
+                    // libyaml's time for each token grows with the depth.
+                    guard depth <= Self.checkedDepthMax else { throw error("nested too deep") }
+                }
+            } catch { return error }
             return nil
         }
     }

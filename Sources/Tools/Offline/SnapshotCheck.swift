@@ -6,7 +6,7 @@ import StateMachine
 import Storage
 import StoreV2
 
-/// Finds what would keep a file from being restored, without writing a database. Memory: the buckets other than `key`, and 8 to 20 bytes for each key.
+/// Finds what would keep a file from being restored, without writing a database. Memory: the v2 keys, and 8 to 20 bytes for each key.
 package enum SnapshotCheck {
     /// Runs `body` with the data as a bbolt file. Throws, whatever `body` has found, if the file does not have its digest.
     ///
@@ -41,6 +41,7 @@ package enum SnapshotCheck {
             var (status, live, last): (BoltStatus, Set<Int>, Revision?) = (BoltStatus(reader), [], nil)
             for found in buckets {
                 guard let bucket = Bucket(name: found.name) else { throw BoltError.unknownBucket(path: path, name: found.text) }
+                let isNeeded: Bool = [.meta, .cluster, .v2].contains(bucket)
                 status.begin(found)
                 var cursor = reader.cursor(over: found)
                 while try cursor.next() {
@@ -49,7 +50,7 @@ package enum SnapshotCheck {
                             "\(name) is damaged: the row at byte \(cursor.valuePlace) does not belong in bucket \(bucket.name); use another copy")
                     }
                     status.add(cursor, row: bucket == .key ? last : nil)
-                    if bucket != .key { others.put(bucket, key: cursor.key, value: cursor.value) }
+                    if isNeeded { others.put(bucket, key: cursor.key, value: cursor.value) }
                 }
             }
             try checkVersion(of: others, name: name)

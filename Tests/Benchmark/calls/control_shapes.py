@@ -1,5 +1,6 @@
 """Calls about users, members, locks and connections."""
 
+import contextlib
 import socket
 
 import grpc
@@ -116,3 +117,28 @@ def handshakes(meter: Meter) -> None:
                 connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
                 connection.sendall(b"GET /version HTTP/1.1\r\nHost: localhost\r\n\r\n")
                 assert b" 200 " in connection.recv(4096)
+
+
+@shape(("100 users and permissions", {"count": 100}), ("1,000 users and permissions", {"count": 1000}))
+def shared_role(meter: Meter, count: int) -> None:
+    meter.start()
+    meter.member.call("RoleAdd", name="shared")
+    meter.send("RoleGrantPermission", ({"name": "shared", "perm": {"key": key(number)}} for number in range(count)), 16)
+    meter.send("UserAdd", ({"name": f"name{number}", "options": {"no_password": True}} for number in range(count)), 16)
+    meter.calls("UserGrantRole, shared", [{"user": f"name{number}", "role": "shared"} for number in range(min(count, 300))])
+    meter.calls("RoleGrantPermission, shared", [{"name": "shared", "perm": {"key": key(count + number)}} for number in range(5)])
+
+
+@shape(("40,000 keys", {"keys": 40_000}), ("400,000 keys", {"keys": 400_000}))
+def denied_deletion(meter: Meter, keys: int) -> None:
+    meter.start()
+    meter.fill(keys, 8)
+    add_root(meter)
+    meter.member.call("UserAdd", name="guest", password="a secret word")
+    meter.member.call("AuthEnable")
+    log_in(meter, "guest")
+    with meter.row("DeleteRange, denied", 100):
+        for _ in range(100):
+            with contextlib.suppress(grpc.RpcError):
+                meter.send("DeleteRange", [ALL], 1)
+                raise AssertionError("the deletion was permitted")

@@ -73,10 +73,11 @@ def sorted_values(meter: Meter) -> None:
     meter.reads("Range, all by value", 10, **ALL, sort_target="VALUE", sort_order="ASCEND")
 
 
-@shape(*STORES)
-def offline(meter: Meter, keys: int, size: int) -> None:
+@shape(*STORES, ("50,000 leases", {"keys": 1, "size": 1, "leases": 50_000}))
+def offline(meter: Meter, keys: int, size: int, leases: int = 0) -> None:
     member, folder = meter.start(), pathlib.Path(meter.stack.enter_context(tempfile.TemporaryDirectory()))
     meter.fill(keys, size)
+    meter.send("LeaseGrant", ({"TTL": 3600} for _ in range(leases)), 256)
     snapshot = folder / "snapshot"
     snapshot.write_bytes(b"".join(part.blob for part in member.client.snapshot()))
     member.drop_client()
@@ -113,7 +114,8 @@ def leases(meter: Meter, count: int, members: int = 1) -> None:
 
 
 @shape(
-    ("300 keys", {"count": 300, "size": 100}), ("3,000 keys", {"count": 3000, "size": 100}), ("values of 500 kB", {"count": 30, "size": 500_000}))
+    ("300 keys", {"count": 300, "size": 100}), ("3,000 keys", {"count": 3000, "size": 100}),
+    ("30,000 keys", {"count": 30_000, "size": 100}), ("values of 500 kB", {"count": 30, "size": 500_000}))
 def v2_keys(meter: Meter, count: int, size: int) -> None:
     connection = meter.stack.enter_context(contextlib.closing(http.client.HTTPConnection(meter.start().address)))
 
@@ -134,3 +136,19 @@ def v2_keys(meter: Meter, count: int, size: int) -> None:
     calls("GET, recursive", ["folder?recursive=true"] * 3)
     calls("DELETE", keys[:count // 10])
     calls("DELETE, recursive", ["folder?recursive=true"])
+
+
+@shape(("10,000 keys", {"keys": 10_000}), ("100,000 keys", {"keys": 100_000}))
+def client_commands(meter: Meter, keys: int) -> None:
+    meter.start()
+    meter.fill(keys, 200)
+    value = b"v" * (10 * keys)
+    for form in ("simple", "json", "fields", "protobuf"):
+        meter.client_command(f"get --prefix k/ -w {form}")
+    for words in ("get --prefix k/ --keys-only", "get k", "member list", "endpoint status", "endpoint hashkv", "lease grant 60", "user list"):
+        meter.client_command(words)
+    meter.client_command("put long", value)
+    meter.client_command("txn", b'\nput long "%s"\n\n\n' % value)
+    meter.client_command("txn -w json", b"".join(b'mod("%s") > "0"\n' % key(n) for n in range(keys // 10)) + b"\n\n\n")
+    meter.client_command("txn -w fields", b"\n" + b"".join(b"put %s value\n" % key(n) for n in range(keys // 10)) + b"\n\n")
+    meter.client_command("del --prefix k/ --prev-kv")

@@ -6,6 +6,7 @@ import os
 import pathlib
 import random
 import subprocess
+import tempfile
 import time
 from collections.abc import Callable, Iterable, Iterator
 
@@ -101,8 +102,18 @@ class Meter:
         self.settle()
 
     def command(self, words: str, *arguments) -> None:
-        process = subprocess.Popen([self.tool, *words.split(), *arguments], stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
+        self.run(f"etcdutl {words}", [self.tool, *words.split(), *arguments], b"")
+
+    def client_command(self, words: str, text: bytes = b"") -> None:
+        self.run(f"etcdctl {words}", [self.tool.with_name("etcdctl"), "--endpoints", self.member.address, *words.split()], text)
+
+    def run(self, title: str, command: list, text: bytes) -> None:
+        """`text` is the standard input."""
+        with tempfile.TemporaryFile() as source:
+            source.write(text)
+            source.seek(0)
+            process = subprocess.Popen(command, stdin=source, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
         errors = process.stderr.read()
         _, status, used = os.wait4(process.pid, 0)
         assert status == 0, f"{process.args}: {errors.decode()}"
-        self.note(f"etcdutl {words}", used.ru_utime + used.ru_stime)
+        self.note(title, used.ru_utime + used.ru_stime)

@@ -114,7 +114,8 @@ package struct BoltImport: ~Copyable {
         var count = 0
         var rows: [RowEntry] = []
         var bytes = ByteBuffer()
-        var changes = BucketChanges.none
+        /// In the order of the file, which fills the pages one after the other.
+        var others: [(bucket: Bucket, key: [UInt8], value: [UInt8])] = []
     }
 
     private static let sliceBytesMax = 16 << 20
@@ -134,7 +135,7 @@ package struct BoltImport: ~Copyable {
             slice.count += 1
             bytesRead += entry.key.byteCount + value.byteCount
             guard let (revision, isTombstone) = row else {
-                slice.changes[Int(bucket.rawValue)].set(entry.key.array, .put(value.array))
+                slice.others.append((bucket, entry.key.array, value.array))
                 continue
             }
             switch target {
@@ -171,13 +172,15 @@ package struct BoltImport: ~Copyable {
     private mutating func commit(_ slice: inout Slice, to target: Target) throws(BackendError) {
         switch target {
         case .file(let store):
-            if !slice.changes.allSatisfy(\.isEmpty) { try store.commit(slice.changes) }
+            if !slice.others.isEmpty { try store.commit(slice.others) }
         case .memory(let writer):
             defer { nextID += 1 }
+            var changes: [BucketChanges] = BucketChanges.none
+            for entry in slice.others { changes[Int(entry.bucket.rawValue)].set(entry.key, .put(entry.value)) }
             try writer.commit(
                 CommitBatch(
                     id: CommitBatch.ID(rawValue: nextID), appliedIndex: .zero, appliedTerm: .zero, operations: slice.count,
-                    rows: RowTable(entries: slice.rows, bytes: slice.bytes.freeze()), changes: slice.changes))
+                    rows: RowTable(entries: slice.rows, bytes: slice.bytes.freeze()), changes: changes))
         }
     }
 }

@@ -45,10 +45,11 @@ final class NewStore {
     }
 
     /// Requires that all rows are there.
-    func commit(_ changes: [BucketChanges]) throws(BackendError) {
+    func commit(_ entries: [(bucket: Bucket, key: [UInt8], value: [UInt8])]) throws(BackendError) {
         let environment = try open()
-        try BackendWriter(.lmdb(LMDBStore(environment))).commit(
-            CommitBatch(id: .init(rawValue: 1), appliedIndex: .zero, appliedTerm: .zero, operations: 0, rows: .empty, changes: changes))
+        var writer = try LMDBWriter(environment)
+        for entry in entries { try writer.put(entry.bucket, key: entry.key, value: entry.value) }
+        try writer.commit()
         environment.startWriting()
     }
 

@@ -83,26 +83,45 @@ package enum GoText {
 
     /// `onlyASCII`: as `%+q`.
     package static func quote(_ bytes: [UInt8], onlyASCII: Bool) -> String {
-        var out: [UInt8] = []
-        out.reserveCapacity(3 * bytes.count + 2)
-        out.append(UInt8(ascii: "\""))
-        var position = 0
-        while position < bytes.count {
-            let byte = bytes[position]
-            let length = sequenceLength(bytes, position)
-            if length > 1 {
-                appendQuoted(character: bytes[position..<position + length], onlyASCII: onlyASCII, to: &out)
-            } else if let letter = escapeLetter(byte) {
-                appendEscape(letter, 0, digits: 0, to: &out)
-            } else if byte >= 0x20, byte < 0x7F {
-                out.append(byte)
-            } else {
-                appendEscape("x", UInt32(byte), digits: 2, to: &out)
+        // No escape has more than four bytes for each byte.
+        unsafe String(unsafeUninitializedCapacity: 4 * bytes.count + 2) { out in
+            var (position, count): (Int, Int) = (0, 0)
+            func put(_ byte: UInt8) {
+                unsafe out[count] = byte
+                count &+= 1
             }
-            position += max(1, length)
+            func escape(_ letter: Unicode.Scalar, _ value: UInt32 = 0, digits: Int = 0) {
+                put(UInt8(ascii: "\\"))
+                put(UInt8(truncatingIfNeeded: letter.value))
+                for place in (0..<digits).reversed() {
+                    let digit = UInt8(value &>> (4 &* place) & 0xF)
+                    put(digit &+ (digit < 10 ? UInt8(ascii: "0") : UInt8(ascii: "a") - 10))
+                }
+            }
+            put(UInt8(ascii: "\""))
+            while position < bytes.count {
+                let byte = bytes[position]
+                let length = byte < 0xC2 ? 1 : max(1, sequenceLength(bytes, position))
+                if length > 1 {
+                    var value: UInt32 = UInt32(byte & (0x7F >> length))
+                    for offset in 1..<length { value = value << 6 | UInt32(bytes[position + offset] & 0x3F) }
+                    if !onlyASCII, Unicode.Scalar(value).map(isPrintable) == true {
+                        for offset in 0..<length { put(bytes[position + offset]) }
+                    } else {
+                        escape(value < 0x10000 ? "u" : "U", value, digits: value < 0x10000 ? 4 : 8)
+                    }
+                } else if let letter = escapeLetter(byte) {
+                    escape(letter)
+                } else if byte >= 0x20, byte < 0x7F {
+                    put(byte)
+                } else {
+                    escape("x", UInt32(byte), digits: 2)
+                }
+                position += length
+            }
+            put(UInt8(ascii: "\""))
+            return count
         }
-        out.append(UInt8(ascii: "\""))
-        return String(decoding: out, as: UTF8.self)
     }
 
     /// Bytes of the well-formed character at `position`; 0 when there is none (RFC 3629 §4).
@@ -129,22 +148,6 @@ package enum GoText {
         case 0x0C: "f"
         case 0x0D: "r"
         default: nil
-        }
-    }
-
-    /// Requires a well-formed character of several bytes.
-    private static func appendQuoted(character: ArraySlice<UInt8>, onlyASCII: Bool, to out: inout [UInt8]) {
-        let value = character.dropFirst().reduce(UInt32(character[character.startIndex] & (0x7F >> character.count))) { $0 << 6 | UInt32($1 & 0x3F) }
-        if !onlyASCII, let scalar = Unicode.Scalar(value), isPrintable(scalar) { return out.append(contentsOf: character) }
-        appendEscape(value < 0x10000 ? "u" : "U", value, digits: value < 0x10000 ? 4 : 8, to: &out)
-    }
-
-    private static func appendEscape(_ letter: Unicode.Scalar, _ value: UInt32, digits: Int, to out: inout [UInt8]) {
-        out.append(UInt8(ascii: "\\"))
-        out.append(UInt8(ascii: letter))
-        for place in (0..<digits).reversed() {
-            let digit = UInt8(value >> (4 * place) & 0xF)
-            out.append(digit + (digit < 10 ? UInt8(ascii: "0") : UInt8(ascii: "a") - 10))
         }
     }
 

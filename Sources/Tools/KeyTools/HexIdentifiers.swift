@@ -35,6 +35,12 @@ package enum HexIdentifiers {
         }.joined(separator: "\n")
     }
 
+    /// A negative id may have a sign, or be its two's complement, which is what `hex` prints.
+    package static func lease(_ text: String) throws(GoTextError) -> Int64 {
+        if let bits = try? GoText.uint(text, radix: 16) { return Int64(bitPattern: bits) }
+        return try GoText.int(text, radix: 16)
+    }
+
     private static func id(_ number: String) -> UInt64? { UInt64(number) ?? Int64(number).map { UInt64(bitPattern: $0) } }
 
     /// The least number of digits, as in the simple format; nil for a field that is no id.

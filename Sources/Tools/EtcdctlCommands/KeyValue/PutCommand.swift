@@ -64,7 +64,7 @@ enum PutCommand {
                 throw .arguments("put command needs 1 argument and input from stdin or 2 arguments")
             }
         }
-        do throws(GoTextError) { options.lease = try LeaseCommand.id(hex: invocation.text("lease")) } catch {
+        do throws(GoTextError) { options.lease = try HexIdentifiers.lease(invocation.text("lease")) } catch {
             throw .arguments("bad lease ID (\(error)), expecting ID in Hex")
         }
         return Request(key: ByteText.bytes(key), value: value, options: options)

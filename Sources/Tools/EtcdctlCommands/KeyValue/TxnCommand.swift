@@ -28,7 +28,7 @@ enum TxnCommand {
             let isInteractive = context.bool("interactive")
             func prompt(_ text: String) { if isInteractive { Terminal.print(text + "\n") } }
             prompt("compares:")
-            let comparisons = try block(of: "comparisons", &input).map(TxnText.comparison)
+            let comparisons = try block(of: "comparisons", &input).map(ComparisonText.parse)
             prompt("success requests (get, put, del):")
             let success = try block(of: "requests for success", &input).map(TxnText.operation)
             prompt("failure requests (get, put, del):")

@@ -14,15 +14,9 @@ enum LeaseCommand {
 
     /// Parses an id, which is written in hexadecimal.
     static func id(_ text: String) throws(ExitError) -> Int64 {
-        do throws(GoTextError) { return try id(hex: text) } catch {
+        do throws(GoTextError) { return try HexIdentifiers.lease(text) } catch {
             throw .arguments("bad lease ID arg (\(error)), expecting ID in Hex")
         }
-    }
-
-    /// A negative id may have a sign, or be its two's complement, which is what `hex` prints.
-    static func id(hex text: String) throws(GoTextError) -> Int64 {
-        if let bits = try? GoText.uint(text, radix: 16) { return Int64(bitPattern: bits) }
-        return try GoText.int(text, radix: 16)
     }
 
     static func hex(_ id: Int64) -> String { GoText.hex(UInt64(bitPattern: id), width: 16) }

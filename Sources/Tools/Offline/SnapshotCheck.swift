@@ -6,7 +6,7 @@ import StateMachine
 import Storage
 import StoreV2
 
-/// Finds what would keep a file from being restored, without writing a database. Memory: the v2 keys, and 8 to 20 bytes for each key.
+/// Finds what would keep a file from being restored, without writing a database. Memory: the v2 keys, and 11 to 32 bytes for each key.
 package enum SnapshotCheck {
     /// Runs `body` with the data as a bbolt file. Throws, whatever `body` has found, if the file does not have its digest.
     ///
@@ -38,7 +38,7 @@ package enum SnapshotCheck {
             let buckets = try reader.buckets()
             guard buckets.contains(where: { $0.text == Bucket.key.name }) else { throw BoltError.missingBucket(path: path, name: Bucket.key.name) }
             var others = Backend.inMemory()
-            var (status, live, last): (BoltStatus, Set<Int>, Revision?) = (BoltStatus(reader), [], nil)
+            var (status, live, last): (BoltStatus, LiveKeys, Revision?) = (BoltStatus(reader), LiveKeys(), nil)
             for found in buckets {
                 guard let bucket = Bucket(name: found.name) else { throw BoltError.unknownBucket(path: path, name: found.text) }
                 let isNeeded: Bool = [.meta, .cluster, .v2].contains(bucket)
@@ -60,15 +60,13 @@ package enum SnapshotCheck {
         }
     }
 
-    /// False if it is no row, or out of order. Hashes of 64 bits stand for the `live` keys, which may not fit into memory.
-    private static func takeRow(_ key: RawSpan, _ value: RawSpan, after last: inout Revision?, _ live: inout Set<Int>) -> Bool {
+    /// False if it is no row, or out of order.
+    private static func takeRow(_ key: RawSpan, _ value: RawSpan, after last: inout Revision?, _ live: inout LiveKeys) -> Bool {
         guard let (revision, isTombstone) = RevisionKey.decode(key), last.map({ $0 < revision }) != false,
             let pair = try? Mvccpb.KeyValue.View(decoding: value)
         else { return false }
         last = revision
-        var hasher: Hasher = .init()
-        unsafe value.subscripted(pair.key).withUnsafeBytes { unsafe hasher.combine(bytes: $0) }
-        if isTombstone { live.remove(hasher.finalize()) } else { live.insert(hasher.finalize()) }
+        live.note(value.subscripted(pair.key), isLive: !isTombstone)
         return true
     }
 

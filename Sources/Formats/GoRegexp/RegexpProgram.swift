@@ -11,7 +11,7 @@ import CRE2
         var hasUnknownClass = false
         guard let code = unsafe cre2_compile(pattern + [0], pattern.count, Self.memoryBytesMax, &hasUnknownClass) else {
             if hasUnknownClass { throw RegexpError("the regular expression has an \(RegexpSyntax.unknownProperty)") }
-            throw RegexpError("the regular expression is too large or too deeply nested; shorten it, or use smaller repeat counts")
+            throw RegexpError(RegexpSyntax.tooLarge)
         }
         unsafe self.code = code
     }

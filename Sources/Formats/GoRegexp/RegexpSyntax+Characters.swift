@@ -43,6 +43,7 @@ extension RegexpSyntax {
         guard next == "\\" else { return false }
         for name in ["\\d", "\\s", "\\w", "\\D", "\\S", "\\W"] where skip(name) { return true }
         guard skip("\\p") || skip("\\P") else { return false }
+        unicodeClassCount += 1
         let hasBraces = skip("{")
         _ = hasBraces && skip("^")
         let name = take(atMost: hasBraces ? .max : 1) { $0.isLetter || $0 == "_" }

@@ -2,17 +2,29 @@
 ///
 /// RE2 has the same syntax. But its errors name no position and quote the pattern, and its versions differ in the names of groups.
 struct RegexpSyntax {
-    /// What the functions return for a part of the pattern: the largest product of the counts of repeats that are inside each other.
-    private typealias Copies = Int
+    /// What the functions return for a part of the pattern.
+    private struct Copies {
+        /// The largest product of the counts of repeats that are inside each other.
+        var product: Int = 1
+        /// The characters and classes when all repeats are written out.
+        var atoms: Int = 1
+
+        func joined(with other: Copies) -> Copies { Copies(product: max(product, other.product), atoms: atoms + other.atoms) }
+    }
 
     private static let patternBytesMax = 64 << 10
     private static let depthMax = 100
     private static let copiesMax = 1000
+    /// RE2 expands a pattern, and each Unicode class to 32 KiB, before it applies its own limit.
+    private static let atomsMax: Int = 1_000_000
+    private static let unicodeClassesMax: Int = 1000
+    static let tooLarge: String = "the regular expression is too large or too deeply nested; shorten it, or use smaller repeat counts"
 
     let pattern: [Unicode.Scalar]
     /// Where the last `:]` is. A `[:` after that does not begin the name of a class.
     let lastClassNameEnd: Int
     var offset = 0
+    var unicodeClassCount: Int = 0
     /// By the group's number; empty for a group without a name. Group 0 is the whole match.
     private(set) var groupNames = [""]
     /// Where each `?P<name>` stands.
@@ -32,7 +44,7 @@ struct RegexpSyntax {
 
     /// Returns the pattern without the names of its groups.
     mutating func check() throws(RegexpError) -> [UInt8] {
-        _ = try alternatives(depth: 0)
+        guard try alternatives(depth: 0).atoms <= Self.atomsMax, unicodeClassCount <= Self.unicodeClassesMax else { throw RegexpError(Self.tooLarge) }
         guard next == nil else { throw error("unexpected ); write \\) for the character itself", at: offset) }
         var nameless = pattern
         for range in nameRanges.reversed() { nameless.removeSubrange(range) }
@@ -66,7 +78,7 @@ struct RegexpSyntax {
 
     private mutating func alternatives(depth: Int) throws(RegexpError) -> Copies {
         var copies = try sequence(depth: depth)
-        while skip("|") { copies = max(copies, try sequence(depth: depth)) }
+        while skip("|") { copies = copies.joined(with: try sequence(depth: depth)) }
         return copies
     }
 
@@ -87,13 +99,14 @@ struct RegexpSyntax {
             items.append(try repeated(last, counts, at: start))
             followsRepeat = true
         }
-        return items.max() ?? 1
+        return items.reduce(Copies(atoms: 0)) { $0.joined(with: $1) }
     }
 
     private mutating func repeated(_ item: Copies, _ counts: (min: Int, max: Int?), at start: Int) throws(RegexpError) -> Copies {
         _ = skip("?")
-        let copies = counts.max == 0 ? 1 : max(counts.max ?? counts.min, 1) * item
-        guard counts.min <= counts.max ?? .max, copies <= Self.copiesMax else {
+        let factor: Int = max(counts.max ?? counts.min, 1)
+        let copies: Copies = counts.max == 0 ? Copies() : Copies(product: factor * item.product, atoms: factor * item.atoms)
+        guard counts.min <= counts.max ?? .max, copies.product <= Self.copiesMax else {
             throw error(
                 "invalid repeat count; put the smaller count first, and keep the product of nested counts within \(Self.copiesMax)", at: start)
         }
@@ -163,10 +176,10 @@ struct RegexpSyntax {
         if skip("\\Q") {
             var isEmpty = true
             while !skip("\\E"), take() != nil { isEmpty = false }
-            return isEmpty ? nil : 1
+            return isEmpty ? nil : Copies()
         }
-        for assertion in ["\\A", "\\z", "\\b", "\\B"] where skip(assertion) { return 1 }
+        for assertion in ["\\A", "\\z", "\\b", "\\B"] where skip(assertion) { return Copies() }
         if skip("[") { try bracketedClass() } else if try !skipEscapedClass() { _ = try character() }
-        return 1
+        return Copies()
     }
 }

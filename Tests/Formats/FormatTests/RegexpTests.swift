@@ -63,7 +63,7 @@ import Testing
         #expect(try failure { try Regexp(bytes(pattern)) }.contains(message))
     }
 
-    @Test(arguments: [("(", 5000, "deep"), ("a", 70_000, "64 KiB"), ("(abcdefgh){1000}", 1000, "too large")])
+    @Test(arguments: [("(", 5000, "deep"), ("a", 70_000, "64 KiB"), ("(abcdefgh){1000}", 1000, "too large"), (#"\p{Ogham}"#, 1001, "too large")])
     func `a pattern past a limit is refused`(part: String, count: Int, message: String) throws {
         #expect(try failure { try Regexp(bytes("a" + String(repeating: part, count: count))) }.contains(message))
     }

@@ -139,7 +139,7 @@ import Testing
     }
 
     /// Public types of the client library, named for its users. Inner modules use these names too, but no module imports both.
-    static let clientTypes: Set<String> = ["ClusterMember", "Operation"]
+    static let clientTypes: Set<String> = ["Operation"]
 
     @Test func `a type's name has one meaning in all modules`() {
         let declaration = #/(?:\w+ )*?(?:struct|class|enum|actor|protocol|typealias) (\w+)/#

@@ -133,7 +133,7 @@ extension V2Request {
 
     /// Nil if the request is not about a member's name and client URLs.
     package var memberAttributes: (MemberID, MemberDescription)? {
-        guard isPlainPut, let id = ClusterMember.id(attributesPath: String(decoding: path, as: UTF8.self)),
+        guard isPlainPut, let id = MemberRecord.id(attributesPath: String(decoding: path, as: UTF8.self)),
             let attributes = try? MemberDescription(json: value.rawSpan)
         else { return nil }
         return (id, attributes)
@@ -145,7 +145,7 @@ extension V2Store {
     private static func path(_ id: MemberID, _ part: String = "") -> V2Path { V2Path("/0/members/\(id.hex)\(part)") }
 
     /// `member` is as the change has made it; nil if it was removed.
-    package mutating func note(_ change: LoggedChange, _ member: ClusterMember?) {
+    package mutating func note(_ change: LoggedChange, _ member: MemberRecord?) {
         let id = change.member
         guard let member else {
             _ = try? delete(Self.path(id), isDirectory: true, isRecursive: true, now: 0)
@@ -157,12 +157,12 @@ extension V2Store {
         _ = try? update(path, Array(member.raftAttributesJSON.utf8), now: 0)
     }
 
-    private mutating func add(_ member: ClusterMember) {
+    private mutating func add(_ member: MemberRecord) {
         _ = try? create(Self.path(member.id, "/raftAttributes"), Array(member.raftAttributesJSON.utf8), now: 0)
     }
 
     /// The keys of clients go into a new cluster.
-    package mutating func found(_ members: [ClusterMember]) {
+    package mutating func found(_ members: [MemberRecord]) {
         for path in ["/0/members", "/0/removed_members", "/0/version"].map({ V2Path($0) }) where exists(path) {
             _ = try? delete(path, isDirectory: true, isRecursive: true, now: 0)
         }
@@ -171,7 +171,7 @@ extension V2Store {
 
     mutating func setAttributes(of id: MemberID, name: String, clientURLs: [String]) {
         guard exists(Self.path(id)) else { return }
-        var member = ClusterMember(id: id, name: name, peerURLs: [])
+        var member = MemberRecord(id: id, name: name, peerURLs: [])
         member.clientURLs = clientURLs
         _ = try? set(Self.path(id, "/attributes"), Array(member.attributesJSON.utf8), now: 0)
     }

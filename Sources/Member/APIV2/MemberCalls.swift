@@ -7,11 +7,11 @@ import Membership
 package struct MemberCalls {
     private typealias Interruption = Conversation.Interruption
 
-    package var members: [ClusterMember]
+    package var members: [MemberRecord]
     package var removed: [MemberID]
     package var leader: MemberID
 
-    package init(members: [ClusterMember], removed: [MemberID], leader: MemberID) {
+    package init(members: [MemberRecord], removed: [MemberID], leader: MemberID) {
         self.members = members.ordered { $0.id.rawValue < $1.id.rawValue }
         self.removed = removed
         self.leader = leader
@@ -54,7 +54,7 @@ package struct MemberCalls {
         return MessageAnswer.json { Self.write(member, to: &$0) }
     }
 
-    private static func write(_ member: ClusterMember, to json: inout JSONWriter) {
+    private static func write(_ member: MemberRecord, to json: inout JSONWriter) {
         json.open()
         json.field("id", always: member.id.hex)
         json.field("name", always: member.name)
@@ -72,7 +72,7 @@ package struct MemberCalls {
             guard let member = (try? Etcdserverpb.MemberAddResponse(decoding: response.span))?.member else {
                 preconditionFailure("this member's own answer names the new member")
             }
-            return MessageAnswer.json(201) { Self.write(ClusterMember(id: MemberID(rawValue: member.id), name: "", peerURLs: urls), to: &$0) }
+            return MessageAnswer.json(201) { Self.write(MemberRecord(id: MemberID(rawValue: member.id), name: "", peerURLs: urls), to: &$0) }
         case .refused(let error): throw .refusal(error.answer)
         case .failure(let code, let text): throw Self.refusal(code, text, id: nil)
         }

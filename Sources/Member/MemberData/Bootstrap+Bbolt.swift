@@ -21,7 +21,7 @@ extension Bootstrap {
     }
 
     /// A cluster below version 3.6 has upstream members, or is held there for a rollback. Replacing its members one by one must not raise the version.
-    func inheritRollback(from members: [ClusterMember], _ directory: DataDirectory) throws(FileError) {
+    func inheritRollback(from members: [MemberRecord], _ directory: DataDirectory) throws(FileError) {
         guard keepsFileOnly(directory) else { return }
         for url in members.filter(\.isStarted).flatMap(\.peerURLs) {
             guard let answer = try? peers.get("/version", at: url, timeout: flags.peerDialTimeout).get(),

@@ -14,7 +14,7 @@ extension Bootstrap {
     func refuseLoneRestore(_ found: FoundLog, origin: Origin?, _ directory: DataDirectory) throws {
         let isListedWithOthers: Bool = replicaConfiguration.statedMembership?.members.count ?? 0 > 1
         guard isListedWithOthers, !flags.forceNewCluster, try siteMemory(directory).descent(of: origin).isProvisional else { return }
-        let members: [ClusterMember] = found.membership.sorted
+        let members: [MemberRecord] = found.membership.sorted
         guard members.map(\.peerURLs) == [["http://localhost:2380"]], try siteMemory(directory).forcedAt.isEmpty else { return }
         let urls: String = flags.advertisePeerURLs.map(\.text).joined(separator: ",")
         throw StartError(

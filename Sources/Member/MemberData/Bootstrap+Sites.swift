@@ -27,7 +27,7 @@ extension Bootstrap {
         let kept: [String] = try directory.putAside(as: "shut-out-" + LogFormat.folderTime(seconds: memory.rejoinSeconds))
         logger.warn("this member rejoins its cluster without data. Its earlier data is kept until you remove it", ["kept": .strings(kept)])
         let log: FoundLog = FoundLog(
-            memberID: MemberID(memory.memberID), clusterID: ClusterID(memory.clusterID), remotes: memory.members.map(ClusterMember.init))
+            memberID: MemberID(memory.memberID), clusterID: ClusterID(memory.clusterID), remotes: memory.members.map(MemberRecord.init))
         let wal: WALWriter = try WALWriter.create(
             walDirectory, metadata: WALMetadata(memberID: log.memberID, clusterID: log.clusterID), unsafeNoSync: flags.unsafeNoFsync)
         let engine: Engine = try openEngine(directory)

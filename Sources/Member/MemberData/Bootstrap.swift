@@ -310,7 +310,7 @@ package struct Bootstrap<Peers: RemotePeers> {
 
     /// Asks for the members again, because the log of a member that has only begun to join names none. Without them it would dial nobody, and
     /// never learn that it is rejected, as it is after the loss of its data. If nobody answers, the leader may still dial this member.
-    private func listedMembers(of clusterID: ClusterID) throws(StartError) -> [ClusterMember] {
+    private func listedMembers(of clusterID: ClusterID) throws(StartError) -> [MemberRecord] {
         let urls: [String] = flags.initialCluster.filter { $0.name != flags.name }.flatMap(\.peerURLs).map(\.text)
         do throws(StartError) {
             let cluster: RemoteCluster = try RemoteCluster.fetch(from: urls, through: peers, timeout: flags.peerDialTimeout, logger: nil)

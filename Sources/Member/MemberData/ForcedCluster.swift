@@ -56,13 +56,13 @@ struct ForcedCluster: Equatable {
         // First this member: the configuration must never be without a voter.
         if !voters.contains(me) {
             // Its successor may have its URLs, and no two members can.
-            let member = ClusterMember(id: me, name: "", peerURLs: isRemoved ? ["http://\(me.hex).invalid:2380"] : peerURLs)
+            let member = MemberRecord(id: me, name: "", peerURLs: isRemoved ? ["http://\(me.hex).invalid:2380"] : peerURLs)
             let context = learners.contains(me) ? ForcedCluster.promotion(of: me) : Bytes(member.json)
             changes.append(ConfigurationChange([.init(.addVoter, me)], context: context))
         }
         for id in voters.union(learners).subtracting([me]).ordered() { changes.append(ConfigurationChange([.init(.removeMember, id)])) }
         if isRemoved {
-            changes.append(ConfigurationChange([.init(.updateMember, me)], context: Bytes(ClusterMember(id: me, name: "", peerURLs: peerURLs).json)))
+            changes.append(ConfigurationChange([.init(.updateMember, me)], context: Bytes(MemberRecord(id: me, name: "", peerURLs: peerURLs).json)))
         }
         let term = max(state.term, Term(1))
         let last = max(entries.last?.index ?? base, state.commit)

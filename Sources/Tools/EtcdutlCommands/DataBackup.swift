@@ -91,7 +91,7 @@ package struct DataBackup {
             if base.index == .zero, let first = recovered.log.entries.first { base = WALSnapshot(index: first.index, term: first.term) }
         }
         guard base.index > .zero else { throw ToolError("the log in \(source.log) is empty: there is nothing to copy yet") }
-        let place = ClusterMember(
+        let place = MemberRecord(
             id: MemberID(Entropy.number()), name: "backup", peerURLs: ["http://start-it-with--force-new-cluster:2380"])
         v2.found([place])
         base.configuration = ConfState(voters: [place.id])
@@ -120,7 +120,7 @@ package struct DataBackup {
     }
 
     /// The log is applied first, because its transactions compare the original revisions.
-    private func raiseRevision(after log: FoundLog, _ place: ClusterMember, _ base: WALSnapshot) throws {
+    private func raiseRevision(after log: FoundLog, _ place: MemberRecord, _ base: WALSnapshot) throws {
         let engine: Engine = try imported(building + "/snap/db", growingBy: log.entries.reduce(0) { $0 + $1.data.count })
         do {
             var replay: LogReplay = try LogReplay(log, engine: engine, hashSeed: Entropy.number())
@@ -172,7 +172,7 @@ package struct DataBackup {
         guard try firstPages() == before else { throw Overtaken() }
     }
 
-    private func writeDatabase(_ backend: inout Backend, _ place: ClusterMember, _ base: WALSnapshot) throws {
+    private func writeDatabase(_ backend: inout Backend, _ place: MemberRecord, _ base: WALSnapshot) throws {
         let isAhead = hasV3Keys && backend.appliedIndex > base.index
         let position = isAhead ? (backend.appliedIndex.rawValue, backend.appliedTerm.rawValue) : (base.index.rawValue, base.term.rawValue)
         let writer = hasV3Keys ? backend.makeWriter() : Backend.inMemory().makeWriter()

@@ -86,7 +86,7 @@ enum RestoreCommand {
         findings.tell()
     }
 
-    private static func founders(_ flags: CommandFlags) throws(ToolError) -> [ClusterMember] {
+    private static func founders(_ flags: CommandFlags) throws(ToolError) -> [MemberRecord] {
         let name = flags.text("name")
         let token = flags.text("initial-cluster-token")
         let text = flags.text("initial-cluster")
@@ -108,14 +108,14 @@ enum RestoreCommand {
             }
             throw ToolError("--initial-advertise-peer-urls has \(texts) but missing from --initial-cluster=\(text)")
         }
-        var members: [ClusterMember] = []
+        var members: [MemberRecord] = []
         for member in listed {
             let texts = member.peerURLs.map(\.text).ordered()
             let id = Identity.member(peerURLs: texts, token: token)
             if let twin = members.first(where: { $0.id == id }) {
                 throw ToolError("--initial-cluster: \(twin.name) and \(member.name) have the same URLs")
             }
-            members.append(ClusterMember(id: id, name: member.name, peerURLs: texts))
+            members.append(MemberRecord(id: id, name: member.name, peerURLs: texts))
         }
         return members.ordered { $0.id < $1.id }
     }

@@ -29,7 +29,7 @@ package struct SnapshotRestore {
     /// Nil: inside the data directory.
     var walDirectory: String?
     /// The founding members of the new cluster.
-    var founders: [ClusterMember]
+    var founders: [MemberRecord]
     var token: String
     var skipsHashCheck: Bool
     /// Added to the latest revision, so that no client sees a revision twice; 0 for none.
@@ -53,7 +53,7 @@ package struct SnapshotRestore {
     var omitsLongRows = false
 
     package init(
-        snapshot: String, name: String, dataDirectory: String, walDirectory: String?, founders: [ClusterMember], token: String,
+        snapshot: String, name: String, dataDirectory: String, walDirectory: String?, founders: [MemberRecord], token: String,
         skipsHashCheck: Bool, revisionBump: UInt64, marksCompacted: Bool, logger: Logger, chosenClusterID: ClusterID? = nil,
         identityPath: String? = nil
     ) {

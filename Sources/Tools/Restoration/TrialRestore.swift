@@ -16,7 +16,7 @@ package struct TrialRestore: ~Copyable {
     /// `directory` is made, and stays.
     package init(_ snapshot: String, in directory: String) throws(ToolError) {
         let url = "http://localhost:2380"
-        let member = ClusterMember(id: Identity.member(peerURLs: [url], token: "trial"), name: "trial", peerURLs: [url])
+        let member = MemberRecord(id: Identity.member(peerURLs: [url], token: "trial"), name: "trial", peerURLs: [url])
         var restore = SnapshotRestore(
             snapshot: snapshot, name: member.name, dataDirectory: directory, walDirectory: nil, founders: [member], token: "trial",
             skipsHashCheck: false, revisionBump: 0, marksCompacted: false, logger: Logger(level: .error))

@@ -26,9 +26,9 @@ import Testing
 
 @Suite struct MemberJSONTests {
     @Test func `the context of a founding member has its fields in etcd's order and omits empty ones`() throws {
-        let member = ClusterMember(id: MemberID(7), name: "a<b", peerURLs: ["http://x:1", "http://y:2"])
+        let member = MemberRecord(id: MemberID(7), name: "a<b", peerURLs: ["http://x:1", "http://y:2"])
         #expect(member.json == #"{"id":7,"peerURLs":["http://x:1","http://y:2"],"name":"a\u003cb"}"#)
-        let back = ClusterMember(try MemberDescription(json: Bytes(member.json).span))
+        let back = MemberRecord(try MemberDescription(json: Bytes(member.json).span))
         #expect(back == member)
     }
 
@@ -44,9 +44,9 @@ import Testing
     }
 
     @Test func `only the path of a member's attributes identifies a member`() {
-        #expect(ClusterMember.id(attributesPath: "/0/members/a98258a0b7fce85/attributes")?.hex == "a98258a0b7fce85")
+        #expect(MemberRecord.id(attributesPath: "/0/members/a98258a0b7fce85/attributes")?.hex == "a98258a0b7fce85")
         for path in ["/0/version", "/1/members/ff/attributes", "/0/members/xyz/attributes", "/0/members/ff/raftAttributes/x"] {
-            #expect(ClusterMember.id(attributesPath: path) == nil)
+            #expect(MemberRecord.id(attributesPath: path) == nil)
         }
     }
 }

@@ -37,7 +37,7 @@ import Testing
     }
 
     @Test func `flags differ from the membership by an address, and not by a member that was added`() {
-        let members = (1...2).map { ClusterMember(id: MemberID(UInt64($0)), name: "m\($0)", peerURLs: ["http://m\($0):2380"]) }
+        let members = (1...2).map { MemberRecord(id: MemberID(UInt64($0)), name: "m\($0)", peerURLs: ["http://m\($0):2380"]) }
         let stored = Membership(clusterID: .zero, members: members)
         var stated = StatedMembership()
         (stated.peerURLs, stated.members) = (members[0].peerURLs, ["m1": members[0].peerURLs])

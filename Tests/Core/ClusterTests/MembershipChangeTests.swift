@@ -3,21 +3,21 @@ import EtcdWire
 import Membership
 import Testing
 
-private func member(_ id: UInt64, started: Bool = true, learner: Bool = false) -> ClusterMember {
-    ClusterMember(
+private func member(_ id: UInt64, started: Bool = true, learner: Bool = false) -> MemberRecord {
+    MemberRecord(
         id: MemberID(id), name: started ? "m\(id)" : "", peerURLs: ["http://h\(id):2380"], clientURLs: started ? ["http://h\(id):2379"] : [],
         isLearner: learner)
 }
 
-private func cluster(_ members: ClusterMember...) -> Membership { Membership(clusterID: ClusterID(1), members: members) }
+private func cluster(_ members: MemberRecord...) -> Membership { Membership(clusterID: ClusterID(1), members: members) }
 
-private func description(_ member: ClusterMember) -> MemberDescription {
+private func description(_ member: MemberRecord) -> MemberDescription {
     try! MemberDescription(json: Bytes(member.json).span)
 }
 
 @Suite struct MembershipChangeTests {
     @Test func `contexts are equal to etcd's byte by byte`() {
-        let added = ClusterMember(id: MemberID(5), name: "", peerURLs: ["http://a:1", "http://b:2"], isLearner: true)
+        let added = MemberRecord(id: MemberID(5), name: "", peerURLs: ["http://a:1", "http://b:2"], isLearner: true)
         #expect(MembershipChange.add(added).context == #"{"id":5,"peerURLs":["http://a:1","http://b:2"],"isLearner":true}"#)
         #expect(MembershipChange.promote(MemberID(5)).context == #"{"id":5,"peerURLs":null,"isPromote":true}"#)
         #expect(MembershipChange.remove(MemberID(5)).context == nil)
@@ -126,8 +126,8 @@ private func description(_ member: ClusterMember) -> MemberDescription {
             ("/0/removed_members/ff", ""), ("/0/version", "3.5.0"),
         ]
         let state = Membership(clusterID: ClusterID(1), v2Files: files.map { (Array($0.0.utf8), Array($0.1.utf8)) })
-        let learner = ClusterMember(id: MemberID(0x2ab), name: "", peerURLs: ["http://a:1"], isLearner: true)
-        #expect(state.sorted == [ClusterMember(id: MemberID(3), name: "b", peerURLs: ["http://b:1"], clientURLs: ["http://b:2"]), learner])
+        let learner = MemberRecord(id: MemberID(0x2ab), name: "", peerURLs: ["http://a:1"], isLearner: true)
+        #expect(state.sorted == [MemberRecord(id: MemberID(3), name: "b", peerURLs: ["http://b:1"], clientURLs: ["http://b:2"]), learner])
         #expect(state.removed == [MemberID(0xff)])
         #expect(state.version == Version(3, 5))
     }

@@ -4,10 +4,10 @@ import Membership
 import Safeguards
 import Testing
 
-private let me = ClusterMember(id: MemberID(1), name: "a", peerURLs: ["http://a:2380"])
+private let me = MemberRecord(id: MemberID(1), name: "a", peerURLs: ["http://a:2380"])
 private let cluster = ClusterID(7)
 
-private func answer(_ members: ClusterMember..., clusterID: ClusterID = cluster) -> FoundingCheck.Answer {
+private func answer(_ members: MemberRecord..., clusterID: ClusterID = cluster) -> FoundingCheck.Answer {
     FoundingCheck.Answer(url: "http://b:2380", clusterID: clusterID, members: members)
 }
 
@@ -21,8 +21,8 @@ private func answer(_ members: ClusterMember..., clusterID: ClusterID = cluster)
         if case .refusal(let text) = judge(answer) { text } else { nil }
     }
 
-    private static let started = ClusterMember(id: me.id, name: "a", peerURLs: me.peerURLs, clientURLs: ["http://a:2379"])
-    private static let stranger = ClusterMember(id: MemberID(2), name: "a", peerURLs: me.peerURLs, clientURLs: ["http://a:2379"])
+    private static let started = MemberRecord(id: me.id, name: "a", peerURLs: me.peerURLs, clientURLs: ["http://a:2379"])
+    private static let stranger = MemberRecord(id: MemberID(2), name: "a", peerURLs: me.peerURLs, clientURLs: ["http://a:2379"])
 
     @Test func `a member may start if the other founders are new too`() {
         #expect(judge(answer(me)) == .sameFounding)

@@ -7,7 +7,7 @@ import Testing
 /// Members 1 to 3 vote at `east`, and 4 to 6 are the standby at `west`.
 private func twoSites() -> Membership {
     let members = (1...6 as ClosedRange<UInt64>).map { id in
-        var member = ClusterMember(id: MemberID(id), name: "m\(id)", peerURLs: ["http://m\(id):2380"], isLearner: id > 3)
+        var member = MemberRecord(id: MemberID(id), name: "m\(id)", peerURLs: ["http://m\(id):2380"], isLearner: id > 3)
         member.site = id > 3 ? "west" : "east"
         return member
     }
@@ -64,7 +64,7 @@ private func logged(_ change: MembershipChange) throws -> LoggedChange {
     }
 
     @Test func `the entry says whether there is room for a standby, so that members agree whatever they know of sites`() throws {
-        let (membership, learner) = (twoSites(), ClusterMember(id: MemberID(7), name: "", peerURLs: ["http://m7:2380"], isLearner: true))
+        let (membership, learner) = (twoSites(), MemberRecord(id: MemberID(7), name: "", peerURLs: ["http://m7:2380"], isLearner: true))
         #expect(membership.refusal(of: try logged(.add(learner)), maxLearners: 1) == .tooManyLearners)
         #expect(membership.refusal(of: try logged(.addLearner(learner, maxLearners: 1, isBesideStandby: true)), maxLearners: 1) == nil)
         #expect(membership.refusal(of: try logged(.addLearner(learner, maxLearners: 1, isBesideStandby: true)), maxLearners: 0) == .tooManyLearners)

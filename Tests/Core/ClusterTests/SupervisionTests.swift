@@ -4,7 +4,7 @@ import Membership
 import Testing
 
 private func member(_ id: UInt64, _ change: (inout MemberHealth) -> Void = { _ in }) -> MemberHealth {
-    var health = MemberHealth(ClusterMember(id: MemberID(id), name: "m\(id)", peerURLs: []))
+    var health = MemberHealth(MemberRecord(id: MemberID(id), name: "m\(id)", peerURLs: []))
     (health.healthyFor, health.syncTime) = (.seconds(60), .milliseconds(1))
     change(&health)
     return health
@@ -47,7 +47,7 @@ private func spare(_ id: UInt64, _ change: (inout MemberHealth) -> Void = { _ in
 
     @Test func `the place that a spare takes is kept in its row`() throws {
         let stored = spare(4) { $0.member.replaces = MemberID(UInt64.max) }.member
-        #expect(ClusterMember(try MemberDescription(json: Bytes(stored.json).span)) == stored)
+        #expect(MemberRecord(try MemberDescription(json: Bytes(stored.json).span)) == stored)
     }
 }
 

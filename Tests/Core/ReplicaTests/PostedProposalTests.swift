@@ -20,7 +20,7 @@ import Testing
             return leader.entries.contains { $0.data == data }
         }
         func change(describing id: MemberID) -> Bytes {
-            let description = ClusterMember(id: id, name: "", peerURLs: ["http://new:2380"]).json
+            let description = MemberRecord(id: id, name: "", peerURLs: ["http://new:2380"]).json
             return ConfigurationChange([.init(.updateMember, sender.id)], context: Bytes(description)).encodedV1()
         }
         #expect(isLogged(.configurationChange, change(describing: sender.id)))

@@ -12,7 +12,7 @@ struct RecoveryTests {
     /// log. The member became leader. The other member needed a snapshot, which could not be made while the store was ahead of the applied
     /// index, so that no quorum formed again (found by the simulator, seed 488148368).
     @Test func `everything in the database counts as committed, even if the log does not say so`() throws {
-        let founders = [1, 2].map { ClusterMember(id: MemberID($0), name: "m\($0)", peerURLs: ["http://m\($0):2380"]) }
+        let founders = [1, 2].map { MemberRecord(id: MemberID($0), name: "m\($0)", peerURLs: ["http://m\($0):2380"]) }
         var found = FoundLog(founders: founders, me: MemberID(1))
         #expect(found.state.commit == LogIndex(2))
         found.state.commit = LogIndex(1)
@@ -42,7 +42,7 @@ struct RecoveryTests {
     }
 
     @Test func `a learner that the limit has rejected does not hide the member that later got its address`() {
-        var found = FoundLog(founders: [ClusterMember(id: MemberID(1), name: "m1", peerURLs: ["http://m1:2380"])], me: MemberID(1))
+        var found = FoundLog(founders: [MemberRecord(id: MemberID(1), name: "m1", peerURLs: ["http://m1:2380"])], me: MemberID(1))
         func adding(_ id: UInt64, at host: String) -> ConfigurationChange {
             .init([.init(.addLearner, MemberID(id))], context: Bytes(#"{"id":\#(id),"peerURLs":["http://\#(host):2380"],"isLearner":true}"#))
         }
@@ -60,9 +60,9 @@ struct RecoveryTests {
     }
 
     @Test func `a member without its database keeps what binds it, and knows the others from its log`() throws {
-        let founders = [1, 2].map { ClusterMember(id: MemberID($0), name: "m\($0)", peerURLs: ["http://m\($0):2380"]) }
+        let founders = [1, 2].map { MemberRecord(id: MemberID($0), name: "m\($0)", peerURLs: ["http://m\($0):2380"]) }
         var found = FoundLog(founders: founders, me: MemberID(1))
-        let third = ClusterMember(id: MemberID(3), name: "", peerURLs: ["http://m3:2380"])
+        let third = MemberRecord(id: MemberID(3), name: "", peerURLs: ["http://m3:2380"])
         let change = ConfigurationChange([.init(.addVoter, third.id)], context: Bytes(third.json))
         found.entries.append(Entry(term: Term(5), index: LogIndex(3), kind: .configurationChange, data: change.encodedV1()))
         found.state = HardState(term: Term(4), vote: MemberID(2), commit: LogIndex(2))

@@ -64,7 +64,7 @@ struct SingleMember: ~Copyable {
         disk: MemoryDisk = MemoryDisk(), engine: Engine? = nil, turns: Int = 50
     ) throws -> SingleMember {
         let now = Instant(nanoseconds: 1_000_000_000)
-        let founder = ClusterMember(id: id, name: "default", peerURLs: ["http://localhost:2380"])
+        let founder = MemberRecord(id: id, name: "default", peerURLs: ["http://localhost:2380"])
         let change = ConfigurationChange([.init(.addVoter, id)], context: Bytes(founder.json))
         let log = log ?? [Entry(term: Term(1), index: LogIndex(1), kind: .configurationChange, data: change.encodedV1())]
         let state = state ?? HardState(term: Term(1), commit: LogIndex(1))

@@ -9,7 +9,7 @@ import Testing
 @Suite final class SupervisionDecisionTests {
     private static let ids = [MemberID(1), MemberID(2), MemberID(3)]
     private let membership = Membership(
-        clusterID: ClusterID(1), members: SupervisionDecisionTests.ids.map { ClusterMember(id: $0, name: "m", peerURLs: []) })
+        clusterID: ClusterID(1), members: SupervisionDecisionTests.ids.map { MemberRecord(id: $0, name: "m", peerURLs: []) })
     private var raft: RaftNode
     private var supervision: Supervision
     private var now = Instant(nanoseconds: 0)

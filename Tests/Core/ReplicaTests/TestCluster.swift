@@ -12,7 +12,7 @@ final class TestCluster {
     private(set) var now = Instant(nanoseconds: 1_000_000_000)
     private(set) var members: [TestMember] = []
     private let configuration: ReplicaConfiguration
-    private let founders: [ClusterMember]
+    private let founders: [MemberRecord]
     /// Members whose links are cut in both directions.
     var cutOff: Set<MemberID> = []
     /// Members whose process is stopped. They do nothing, and messages to them are lost.
@@ -54,8 +54,8 @@ final class TestCluster {
         settle()
     }
 
-    static func description(_ id: MemberID, isLearner: Bool = false) -> ClusterMember {
-        ClusterMember(id: id, name: isLearner ? "" : "m\(id)", peerURLs: ["http://m\(id):2380"], isLearner: isLearner)
+    static func description(_ id: MemberID, isLearner: Bool = false) -> MemberRecord {
+        MemberRecord(id: id, name: isLearner ? "" : "m\(id)", peerURLs: ["http://m\(id):2380"], isLearner: isLearner)
     }
 
     /// Starts a member that was added to the cluster, with an empty log.

@@ -23,7 +23,7 @@ final class TestMember {
     /// Databases of accepted snapshots, by index.
     private(set) var received: [LogIndex: MemoryDisk] = [:]
     private let clusterID: ClusterID
-    private let remotes: [ClusterMember]
+    private let remotes: [MemberRecord]
     private(set) var starts: UInt64 = 0
 
     private(set) var answers: [Answer] = []

@@ -192,7 +192,7 @@ import Testing
     }
 
     @Test func `where no text tells the members, those of the database are taken`() {
-        let member = ClusterMember(id: MemberID(1), name: "a", peerURLs: ["http://a:2380"])
+        let member = MemberRecord(id: MemberID(1), name: "a", peerURLs: ["http://a:2380"])
         var membership = Membership(clusterID: ClusterID(9), members: [member], removed: [MemberID(2)])
         membership.version = Version(3, 5)
         var store = V2Store()

@@ -13,8 +13,8 @@ enum Fixtures {
     static let patience: Interval = .seconds(3)
 
     static var membership: Membership {
-        let members: [ClusterMember] = ([me] + peers).map { id in
-            var member = ClusterMember(id: id, name: "m\(id)", peerURLs: ["http://m\(id):2380"])
+        let members: [MemberRecord] = ([me] + peers).map { id in
+            var member = MemberRecord(id: id, name: "m\(id)", peerURLs: ["http://m\(id):2380"])
             member.clientURLs = ["http://m\(id):2379"]
             return member
         }

@@ -122,8 +122,8 @@ private struct Records {
 
     @Test func `members are listed by id, and changes need a type and addresses`() {
         let members = [
-            ClusterMember(id: MemberID(rawValue: 0xB), name: "b", peerURLs: ["http://b:2380"], clientURLs: ["http://b:2379"]),
-            ClusterMember(id: MemberID(rawValue: 0xA), name: "", peerURLs: ["http://a:2380"]),
+            MemberRecord(id: MemberID(rawValue: 0xB), name: "b", peerURLs: ["http://b:2380"], clientURLs: ["http://b:2379"]),
+            MemberRecord(id: MemberID(rawValue: 0xA), name: "", peerURLs: ["http://a:2380"]),
         ]
         let calls = MemberCalls(members: members, removed: [MemberID(rawValue: 0xC)], leader: MemberID(rawValue: 0xB))
         func call(_ method: String, _ path: String, _ body: String = "", type: String = "application/json") -> (Int, String) {

@@ -59,7 +59,7 @@ import Testing
     private func objection(toRow row: [UInt8], receiver: MemberID = MemberID(1)) throws -> String? {
         let directory = try TemporaryDirectory()
         var backend = try Backend.open(path: directory.path + "/source", mapBytes: Self.mapBytes)
-        let member = ClusterMember(id: MemberID(1), name: "one", peerURLs: ["http://localhost:2380"])
+        let member = MemberRecord(id: MemberID(1), name: "one", peerURLs: ["http://localhost:2380"])
         backend.put(.members, key: Bytes(member.id.hex).span, value: Bytes(member.json).span)
         for (index, row) in [Self.goodRow, row, Self.goodRow].enumerated() {
             backend.append(Revision(main: Int64(2 + index), sub: 0), tombstone: false, Bytes(row).span)

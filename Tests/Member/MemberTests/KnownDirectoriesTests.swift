@@ -9,7 +9,7 @@ import Testing
 
 /// etcd issue 12227: members that lost their data directories and are started as before must not found their cluster again.
 @Suite struct KnownDirectoriesTests {
-    private let member = ClusterMember(id: MemberID(7), name: "m7", peerURLs: ["http://10.0.0.7:2380"])
+    private let member = MemberRecord(id: MemberID(7), name: "m7", peerURLs: ["http://10.0.0.7:2380"])
 
     @Test func `a member with another data directory is refused, also after a restart`() throws {
         let directory = try TemporaryDirectory()

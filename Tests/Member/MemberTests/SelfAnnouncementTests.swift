@@ -12,11 +12,11 @@ import Testing
 
 /// A cluster that changes its members as it is asked to.
 private final class RunningMembers: MembershipCalls {
-    var members: [ClusterMember]
+    var members: [MemberRecord]
     var refusal: String?
     private(set) var calls: [String] = []
 
-    init(_ members: [ClusterMember]) { self.members = members }
+    init(_ members: [MemberRecord]) { self.members = members }
 
     func list() -> MemberListing {
         let listed = members.map { member in
@@ -37,7 +37,7 @@ private final class RunningMembers: MembershipCalls {
     func add(peerURLs: [String]) throws(DiscoveryError) -> (id: MemberID, listing: MemberListing) {
         if let refusal { throw DiscoveryError(refusal) }
         calls.append("add \(peerURLs.joined(separator: ","))")
-        members.append(ClusterMember(id: MemberID(0x77), name: "", peerURLs: peerURLs, isLearner: true))
+        members.append(MemberRecord(id: MemberID(0x77), name: "", peerURLs: peerURLs, isLearner: true))
         return (MemberID(0x77), list())
     }
 
@@ -56,11 +56,11 @@ private final class ChangingPeers: RemotePeers {
 }
 
 @Suite struct SelfAnnouncementTests {
-    private static let first = ClusterMember(id: MemberID(1), name: "etcd-0", peerURLs: ["http://etcd-0:2380"], clientURLs: ["http://etcd-0:2379"])
-    private static let second = ClusterMember(id: MemberID(2), name: "etcd-1", peerURLs: ["http://etcd-1:2380"], clientURLs: ["http://etcd-1:2379"])
+    private static let first = MemberRecord(id: MemberID(1), name: "etcd-0", peerURLs: ["http://etcd-0:2380"], clientURLs: ["http://etcd-0:2379"])
+    private static let second = MemberRecord(id: MemberID(2), name: "etcd-1", peerURLs: ["http://etcd-1:2380"], clientURLs: ["http://etcd-1:2379"])
 
     /// Members that answer for the cluster of `listed`.
-    private func answering(_ hosts: [String], _ listed: [ClusterMember]) -> ScriptedPeers {
+    private func answering(_ hosts: [String], _ listed: [MemberRecord]) -> ScriptedPeers {
         var peers = ScriptedPeers()
         for host in hosts {
             peers.answers["http://\(host):2380/members"] = (200, "[\(listed.map(\.json).joined(separator: ","))]")
@@ -108,7 +108,7 @@ private final class ChangingPeers: RemotePeers {
     }
 
     @Test func `an earlier member with its address is removed first, started or not`() throws {
-        for earlier in [Self.second, ClusterMember(id: MemberID(5), name: "", peerURLs: Self.second.peerURLs, isLearner: true)] {
+        for earlier in [Self.second, MemberRecord(id: MemberID(5), name: "", peerURLs: Self.second.peerURLs, isLearner: true)] {
             let running = RunningMembers([Self.first, earlier])
             _ = try attempt("etcd-1", answering(["etcd-0"], running.members), running)
             #expect(running.calls == ["remove \(earlier.id.hex)", "add http://etcd-1:2380"])
@@ -171,7 +171,7 @@ private final class ChangingPeers: RemotePeers {
             try obstacle("etcd-1", answering(["etcd-0", "etcd-1"], running.members), running).contains("another member answers at http://etcd-1:2380")
         )
         #expect(try obstacle("etcd-1", answering(["etcd-0"], []), running).contains("only just started"))
-        let namesake = RunningMembers([Self.first, ClusterMember(id: MemberID(3), name: "etcd-1", peerURLs: ["http://elsewhere:2380"])])
+        let namesake = RunningMembers([Self.first, MemberRecord(id: MemberID(3), name: "etcd-1", peerURLs: ["http://elsewhere:2380"])])
         #expect(try obstacle("etcd-1", answering(["etcd-0"], namesake.members), namesake).contains("is called etcd-1 too"))
         #expect(running.calls.isEmpty && namesake.calls.isEmpty)
     }

@@ -16,8 +16,8 @@ import Testing
         var status = ReplicaStatus()
         status.term = Term(7)
         status.members = [
-            ClusterMember(id: me, name: "one", peerURLs: ["http://10.0.0.1:2380"]),
-            ClusterMember(id: other, name: "two", peerURLs: ["http://10.0.0.2:2380"]),
+            MemberRecord(id: me, name: "one", peerURLs: ["http://10.0.0.1:2380"]),
+            MemberRecord(id: other, name: "two", peerURLs: ["http://10.0.0.2:2380"]),
         ]
         change(&status)
         return status
@@ -63,12 +63,12 @@ import Testing
     @Test func `members that come, go and change are told`() {
         let third = MemberID(0xc)
         let learner = status {
-            $0.members.append(ClusterMember(id: third, name: "", peerURLs: ["http://10.0.0.3:2380"], isLearner: true))
+            $0.members.append(MemberRecord(id: third, name: "", peerURLs: ["http://10.0.0.3:2380"], isLearner: true))
         }
         let named = status {
-            $0.members.append(ClusterMember(id: third, name: "three", peerURLs: ["http://10.0.0.3:2380"], isLearner: true))
+            $0.members.append(MemberRecord(id: third, name: "three", peerURLs: ["http://10.0.0.3:2380"], isLearner: true))
         }
-        let promoted = status { $0.members.append(ClusterMember(id: third, name: "three", peerURLs: ["http://10.0.0.3:2380"])) }
+        let promoted = status { $0.members.append(MemberRecord(id: third, name: "three", peerURLs: ["http://10.0.0.3:2380"])) }
         #expect(told(status(), learner) == ["info: added member as learner"])
         #expect(told(learner, named) == ["info: updated member"])
         #expect(told(named, promoted) == ["info: promoted member"])

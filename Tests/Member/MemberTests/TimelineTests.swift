@@ -30,7 +30,7 @@ import Testing
 
     @Test func `old entries that a start applies are no events`() {
         var new = ReplicaStatus()
-        new.members = [ClusterMember(id: MemberID(0xb), name: "two", peerURLs: ["http://two:2380"])]
+        new.members = [MemberRecord(id: MemberID(0xb), name: "two", peerURLs: ["http://two:2380"])]
         new.alarms = [.init(member: MemberID(0xb), kind: Alarms.noSpace)]
         new.isDiskStalled = true
         func texts(hasBeenReady: Bool) -> [String] {

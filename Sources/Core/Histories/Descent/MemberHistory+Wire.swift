@@ -57,7 +57,7 @@ extension MemberHistory {
     }
 
     /// The member list of an upstream member.
-    package mutating func take(_ members: [ClusterMember]) {
+    package mutating func take(_ members: [MemberRecord]) {
         list(members)
         view = hasSeenStart(of: id) ? .settled : .unknown
     }
@@ -73,7 +73,7 @@ extension MemberHistory {
     static func ids(_ numbers: [UInt64]) -> Set<MemberID> { Set(numbers.map { MemberID($0) }) }
 }
 
-extension ClusterMember {
+extension MemberRecord {
     package init(_ message: Etcdserverpb.Member) {
         self.init(
             id: MemberID(message.id), name: message.name, peerURLs: message.peerURLs, clientURLs: message.clientURLs, isLearner: message.isLearner)

@@ -65,7 +65,7 @@ package struct MemberHistory: Sendable, Equatable {
         self.program = program
     }
 
-    package mutating func list(_ members: [ClusterMember]) {
+    package mutating func list(_ members: [MemberRecord]) {
         voters = Set(members.filter { !$0.isLearner }.map(\.id))
         learners = Set(members.filter(\.isLearner).map(\.id))
         unstarted = Set(members.filter { $0.clientURLs.isEmpty }.map(\.id))

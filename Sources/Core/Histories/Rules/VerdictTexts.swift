@@ -5,7 +5,7 @@ import Membership
 /// Says to the operator why a member has come to its `Verdict`, and what to do. Decides nothing.
 package struct VerdictTexts {
     private let evidence: Evidence
-    private let members: [ClusterMember]
+    private let members: [MemberRecord]
     private let keepCommand: String
 
     private static let restoreAlike: String =
@@ -13,7 +13,7 @@ package struct VerdictTexts {
         + "each into a new directory with the same --bump-revision, or, if a majority has the correct data, remove the others from the cluster and "
         + "add them again with empty directories"
 
-    package init(_ evidence: Evidence, among members: [ClusterMember], keepCommand: String) {
+    package init(_ evidence: Evidence, among members: [MemberRecord], keepCommand: String) {
         self.evidence = evidence
         self.keepCommand = keepCommand
         self.members = members

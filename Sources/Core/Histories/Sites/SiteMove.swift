@@ -7,9 +7,9 @@ import Membership
 /// All members of the new site become voters before any other stops being one. So there are never fewer voters than at the start or the end.
 package enum SiteMove {
     package enum Step: Equatable, Sendable {
-        case promote(ClusterMember)
-        case transfer(to: ClusterMember)
-        case demote(ClusterMember)
+        case promote(MemberRecord)
+        case transfer(to: MemberRecord)
+        case demote(MemberRecord)
         /// The reason may pass by itself.
         case wait(String)
         case refuse(String)
@@ -22,10 +22,10 @@ package enum SiteMove {
     /// `states`: of the members that have answered, with the one that decides. `isForced`: the new site may tolerate fewer failures.
     package static func nextStep(to site: String, _ membership: Membership, _ states: [MemberID: Sitepb.MemberState], isForced: Bool) -> Step {
         if let objection = membership.objection(toSite: site) ?? obstacle(site, membership, isForced: isForced) { return .refuse(objection) }
-        let target: [ClusterMember] = membership.members(at: site)
-        let shutOut: [ClusterMember] = target.filter { states[$0.id]?.shutOut == true }
+        let target: [MemberRecord] = membership.members(at: site)
+        let shutOut: [MemberRecord] = target.filter { states[$0.id]?.shutOut == true }
         guard shutOut.isEmpty else { return .refuse("site \(site) is shut out (\(shutOut.labels)); run etcdctl site rejoin first") }
-        let full: [ClusterMember] = target.filter { $0.isLearner && states[$0.id]?.lacksRoom == true }
+        let full: [MemberRecord] = target.filter { $0.isLearner && states[$0.id]?.lacksRoom == true }
         guard full.isEmpty else {
             return .refuse("site \(site) has no room for writes (\(full.labels)); free disk space or raise --quota-backend-bytes there first")
         }
@@ -43,18 +43,18 @@ package enum SiteMove {
 
     /// A takeover is refused while the cluster can work, so it is advised only otherwise.
     private static func withoutLeader(_ membership: Membership, _ states: [MemberID: Sitepb.MemberState]) -> String {
-        let voters: [ClusterMember] = membership.voters.filter { states[$0.id]?.shutOut == false }
+        let voters: [MemberRecord] = membership.voters.filter { states[$0.id]?.shutOut == false }
         guard voters.count * 2 > membership.voters.count else { return "no leader answers. If its site is lost, see etcdctl site takeover" }
         return "a quorum of the voters answers (\(voters.labels)), but no leader does. Mend the links to the leader, or make one of these the leader "
             + "with etcdctl move-leader"
     }
 
-    private static func change(_ target: [ClusterMember], _ leader: ClusterMember, _ membership: Membership, _ states: [MemberID: Sitepb.MemberState])
+    private static func change(_ target: [MemberRecord], _ leader: MemberRecord, _ membership: Membership, _ states: [MemberID: Sitepb.MemberState])
         -> Step
     {
         let site: String = target[0].site
-        let leaving: [ClusterMember] = membership.voters.filter { $0.site != site && !$0.neverLeads }
-        let learners: [ClusterMember] = target.filter(\.isLearner)
+        let leaving: [MemberRecord] = membership.voters.filter { $0.site != site && !$0.neverLeads }
+        let learners: [MemberRecord] = target.filter(\.isLearner)
         #if PLANTED_BUGS
             if PlantedBug.isActive(.moveDemotesFirst), let other = leaving.first(where: { $0.id != leader.id }) { return .demote(other) }
         #endif
@@ -68,11 +68,11 @@ package enum SiteMove {
     }
 
     private static func obstacle(_ site: String, _ membership: Membership, isForced: Bool) -> String? {
-        let unplaced: [ClusterMember] = membership.sorted.filter { $0.site.isEmpty && ($0.isStarted || !$0.isLearner) }
+        let unplaced: [MemberRecord] = membership.sorted.filter { $0.site.isEmpty && ($0.isStarted || !$0.isLearner) }
         guard unplaced.isEmpty else { return "no site is known for \(unplaced.labels); start every member with --site" }
-        let target: [ClusterMember] = membership.members(at: site)
+        let target: [MemberRecord] = membership.members(at: site)
         guard target.contains(where: { !$0.neverLeads }) else { return "no member of site \(site) may lead, because of --never-lead" }
-        let others: [ClusterMember] = membership.voters.filter { $0.site != site }
+        let others: [MemberRecord] = membership.voters.filter { $0.site != site }
         let (before, after): (Int, Int) = (max(0, others.count - 1) / 2, (target.count + others.count(where: \.neverLeads) - 1) / 2)
         guard after < before, !isForced else { return nil }
         return "the cluster survives the failure of \(before) of its members, and at site \(site) (\(target.labels)) of \(after). Add members there, "

@@ -24,11 +24,11 @@ package struct TakeoverPlan: Sendable {
         _ site: String, _ membership: Membership, _ states: [MemberID: Sitepb.MemberState], silenceMin: Interval, isForced: Bool, unixSeconds: Int64
     ) -> Verdict {
         if let objection = membership.objection(toSite: site) { return .refuse(objection) }
-        let own: [ClusterMember] = membership.members(at: site)
-        let working: [ClusterMember] = membership.sorted.filter { states[$0.id]?.shutOut == false }
+        let own: [MemberRecord] = membership.members(at: site)
+        let working: [MemberRecord] = membership.sorted.filter { states[$0.id]?.shutOut == false }
         let isLed: Bool = working.contains { states[$0.id].map { $0.leader != 0 && $0.silenceMilliseconds < silenceMin.milliseconds } == true }
         let isHere: Bool = membership.voters.allSatisfy { $0.site == site || $0.neverLeads }
-        let voters: [ClusterMember] = working.filter { !$0.isLearner }
+        let voters: [MemberRecord] = working.filter { !$0.isLearner }
         let hasQuorum: Bool = voters.count * 2 > membership.voters.count
         if isLed, isHere, hasQuorum { return .done }
         // The entry of an interrupted takeover may keep the voters from electing a leader.
@@ -41,8 +41,8 @@ package struct TakeoverPlan: Sendable {
             return .refuse("a quorum of the voters answers (\(voters.labels)), " + advice)
         }
         guard !isLed else { return .wait("some members still have a leader, so the cluster works. Check the links between the sites") }
-        let present: [ClusterMember] = own.filter { member in states[member.id].map { !$0.shutOut && !$0.lacksData } == true }
-        let absent: [ClusterMember] = own.filter { !present.contains($0) }
+        let present: [MemberRecord] = own.filter { member in states[member.id].map { !$0.shutOut && !$0.lacksData } == true }
+        let absent: [MemberRecord] = own.filter { !present.contains($0) }
         guard !present.isEmpty else { return .refuse("no member of site \(site) has the cluster's data yet") }
         guard isForced || !present.allSatisfy(\.neverLeads) else {
             return .refuse("site \(site) has only members with --never-lead (\(present.labels)). Take over at another site, or give --force")
@@ -53,19 +53,19 @@ package struct TakeoverPlan: Sendable {
                     + "give --force to go on with \(present.labels)")
         }
         // A minority that votes would leave the others without a quorum.
-        let chosen: [ClusterMember] = present.count > absent.count ? own.filter { states[$0.id]?.shutOut != true } : present
+        let chosen: [MemberRecord] = present.count > absent.count ? own.filter { states[$0.id]?.shutOut != true } : present
         return .begin(TakeoverPlan(chosen, present: present, membership, states, unixSeconds: unixSeconds))
     }
 
     private init(
-        _ voters: [ClusterMember], present: [ClusterMember], _ membership: Membership, _ states: [MemberID: Sitepb.MemberState], unixSeconds: Int64
+        _ voters: [MemberRecord], present: [MemberRecord], _ membership: Membership, _ states: [MemberID: Sitepb.MemberState], unixSeconds: Int64
     ) {
         let answers: [Sitepb.MemberState] = present.compactMap { states[$0.id] }
         let newest: Sitepb.MemberState = answers.dropFirst().reduce(answers[0]) {
             ($1.lastTerm, $1.lastIndex) > ($0.lastTerm, $0.lastIndex) ? $1 : $0
         }
         let certain: Sitepb.MemberState = answers.reduce(newest) { $1.commitIndex > $0.commitIndex ? $1 : $0 }
-        let others: [ClusterMember] = membership.sorted.filter { $0.site != present[0].site }
+        let others: [MemberRecord] = membership.sorted.filter { $0.site != present[0].site }
         var takeover: Sitepb.Takeover = Sitepb.Takeover()
         (takeover.site, takeover.unixSeconds) = (present[0].site, unixSeconds)
         (takeover.voters, takeover.shutOut) = (voters.map(\.id.rawValue), others.map(\.id.rawValue))
@@ -75,8 +75,8 @@ package struct TakeoverPlan: Sendable {
         (order.takeover, order.term, order.commitIndex, order.commitTerm) = (takeover, newest.term, certain.commitIndex, certain.commitTerm)
         order.newTerm = takeover.firstTerm(after: answers.map { max($0.term, $0.takeovers.last?.term ?? 0) }.max() ?? 0)
         (leader, self.order) = (MemberID(newest.id), order)
-        let absent: [ClusterMember] = membership.members(at: takeover.site).filter { !present.contains($0) }
-        let unplaced: [ClusterMember] = others.filter { $0.isStarted && $0.site.isEmpty }
+        let absent: [MemberRecord] = membership.members(at: takeover.site).filter { !present.contains($0) }
+        let unplaced: [MemberRecord] = others.filter { $0.isStarted && $0.site.isEmpty }
         text =
             Self.loss(takeover.site, answers, others, states)
             + (absent.isEmpty ? "" : "No usable answer comes from \(absent.labels), which may have later writes.\n")
@@ -86,7 +86,7 @@ package struct TakeoverPlan: Sendable {
                 ? "" : "No site is known for \(unplaced.labels). Upstream members cannot be shut out: stop them.\n")
     }
 
-    private static func loss(_ site: String, _ answers: [Sitepb.MemberState], _ others: [ClusterMember], _ states: [MemberID: Sitepb.MemberState])
+    private static func loss(_ site: String, _ answers: [Sitepb.MemberState], _ others: [MemberRecord], _ states: [MemberID: Sitepb.MemberState])
         -> String
     {
         let revision: Int64 = answers.map(\.revision).max() ?? 0

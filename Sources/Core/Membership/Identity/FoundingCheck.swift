@@ -15,9 +15,9 @@ package enum FoundingCheck {
     package struct Answer: Sendable, Equatable {
         package var url: String
         package var clusterID: ClusterID
-        package var members: [ClusterMember]
+        package var members: [MemberRecord]
 
-        package init(url: String, clusterID: ClusterID, members: [ClusterMember]) {
+        package init(url: String, clusterID: ClusterID, members: [MemberRecord]) {
             self.url = url
             self.clusterID = clusterID
             self.members = members
@@ -34,7 +34,7 @@ package enum FoundingCheck {
     }
 
     /// `waitsForAddition`: the member's settings stay the same through restores, so they do not show which cluster is meant.
-    package static func judge(me: ClusterMember, cluster: ClusterID, dataDirectory: String, waitsForAddition: Bool = false, _ answer: Answer)
+    package static func judge(me: MemberRecord, cluster: ClusterID, dataDirectory: String, waitsForAddition: Bool = false, _ answer: Answer)
         -> Finding
     {
         // A member's id follows from its peer URLs and the token, so that a cluster with this id is the same cluster even if its
@@ -46,7 +46,7 @@ package enum FoundingCheck {
                     + "or moved. If it was moved, put it back. " + replacing(me, isRemoved: false))
         }
         guard answer.clusterID == cluster else {
-            let place: ClusterMember? = answer.members.first { !Set($0.peerURLs).isDisjoint(with: me.peerURLs) }
+            let place: MemberRecord? = answer.members.first { !Set($0.peerURLs).isDisjoint(with: me.peerURLs) }
             let wasRestored: Bool = answer.members.contains { RestoredIdentity.isRestored($0.id, at: $0.peerURLs, in: answer.clusterID) }
             if let place, wasRestored || waitsForAddition {
                 return .refusal(
@@ -67,7 +67,7 @@ package enum FoundingCheck {
         return .sameFounding
     }
 
-    static func replacing(_ me: ClusterMember, isRemoved: Bool) -> String {
+    static func replacing(_ me: MemberRecord, isRemoved: Bool) -> String {
         (isRemoved ? "To come back as a new member: " : "If it is lost, replace the member: etcdctl member remove \(me.id.hex), then ")
             + "etcdctl member add \(me.name.isEmpty ? "NAME" : me.name) --peer-urls=\(me.peerURLs.joined(separator: ",")), "
             + "then start it with --initial-cluster-state=existing, the --initial-cluster that was printed, and an empty --data-dir and --wal-dir. "

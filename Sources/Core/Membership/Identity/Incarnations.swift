@@ -36,14 +36,14 @@ package struct Incarnations: Sendable, Equatable {
 
     /// `member` is used for the text of a refusal. `isConfirmed`: the number comes from the member's own address. Anybody can send a request with any
     /// number, from which nothing is learnt.
-    package mutating func judge(_ id: MemberID, number: UInt64, isConfirmed: Bool = true, member: ClusterMember?) -> Verdict {
+    package mutating func judge(_ id: MemberID, number: UInt64, isConfirmed: Bool = true, member: MemberRecord?) -> Verdict {
         guard let known = numbers[id] else {
             guard isConfirmed else { return .known }
             numbers[id] = number
             return .new
         }
         if known == number { return .known }
-        let member = member ?? ClusterMember(id: id, name: "", peerURLs: [])
+        let member = member ?? MemberRecord(id: id, name: "", peerURLs: [])
         return .replaced(
             "member \(id.hex) (\"\(member.name)\") has come back with another data directory: what it has acknowledged is lost, and it could make "
                 + "others lose it. It is refused. " + FoundingCheck.replacing(member, isRemoved: false)

@@ -4,8 +4,8 @@ import EtcdWire
 /// The changes that may be proposed, and the changes that are valid when they are applied (etcd's rules; limits.tsv, "raft"). When
 /// a change is applied, all members must decide alike, Go members too.
 extension Membership {
-    package var voters: [ClusterMember] { sorted.filter { !$0.isLearner } }
-    package var learners: [ClusterMember] { sorted.filter(\.isLearner) }
+    package var voters: [MemberRecord] { sorted.filter { !$0.isLearner } }
+    package var learners: [MemberRecord] { sorted.filter(\.isLearner) }
 
     /// Whether the voters without these are still a quorum.
     package func hasQuorum(without ids: [MemberID]) -> Bool { voters.count { !ids.contains($0.id) } * 2 > voters.count }
@@ -65,7 +65,7 @@ extension Membership {
             } else if description.demotesFrom != nil {
                 demote(id)
             } else {
-                var member = ClusterMember(description)
+                var member = MemberRecord(description)
                 member.name = description.name
                 add(member)
             }
@@ -108,11 +108,11 @@ extension Membership {
     /// because the others may still depend on it.
     package func keepsQuorum(without id: MemberID, me: MemberID, connected: Set<MemberID>) -> Bool {
         guard members[id] != nil else { return true }
-        let rest: [ClusterMember] = voters.filter { $0.id != id }
+        let rest: [MemberRecord] = voters.filter { $0.id != id }
         return connectedCount(rest, me, connected) >= rest.count / 2 + 1
     }
 
-    private func connectedCount(_ voters: [ClusterMember], _ me: MemberID, _ connected: Set<MemberID>) -> Int {
+    private func connectedCount(_ voters: [MemberRecord], _ me: MemberID, _ connected: Set<MemberID>) -> Int {
         voters.count { $0.id == me || connected.contains($0.id) }
     }
 

@@ -21,7 +21,7 @@ extension Membership {
             return
         }
         let id = MemberID(number)
-        var member = self[id] ?? ClusterMember(id: id, name: "", peerURLs: [])
+        var member = self[id] ?? MemberRecord(id: id, name: "", peerURLs: [])
         if path[3] == "raftAttributes" {
             member.peerURLs = description.peerURLs
             member.isLearner = description.isLearner

@@ -6,12 +6,12 @@ import Storage
 extension Membership {
     /// Reads the membership from the database. An unreadable row is an error, since no member may be lost.
     package init(clusterID: ClusterID, from backend: borrowing Backend) throws(DamagedRow) {
-        var members: [ClusterMember] = []
+        var members: [MemberRecord] = []
         var removed: Set<MemberID> = []
         var damaged: DamagedRow?
         backend.scan(.members) { key, value in
             do throws(JSONError) {
-                members.append(ClusterMember(try MemberDescription(json: value)))
+                members.append(MemberRecord(try MemberDescription(json: value)))
             } catch {
                 damaged = DamagedRow(bucket: "members", key: String(decoding: key.array, as: UTF8.self), reason: "\(error)")
             }

@@ -11,14 +11,14 @@ extension Membership {
     /// Stands for the set of voters.
     package var votersSum: UInt64 { members.values.reduce(0) { $1.isLearner ? $0 : $0 &+ $1.id.rawValue } }
 
-    package func members(at site: String) -> [ClusterMember] { sorted.filter { $0.site == site } }
+    package func members(at site: String) -> [MemberRecord] { sorted.filter { $0.site == site } }
 
     /// The learners at other sites than this one.
-    package func standbys(of site: String) -> [ClusterMember] { site.isEmpty ? [] : learners.filter { !$0.site.isEmpty && $0.site != site } }
+    package func standbys(of site: String) -> [MemberRecord] { site.isEmpty ? [] : learners.filter { !$0.site.isEmpty && $0.site != site } }
 
     /// The next of the changes that make `takeover`'s members the voters, and the others learners. Nil: there is none left, or none of them is a member.
     package func nextChange(for takeover: Sitepb.Takeover) -> LoggedChange? {
-        func staysVoter(_ member: ClusterMember) -> Bool { takeover.voters.contains(member.id.rawValue) }
+        func staysVoter(_ member: MemberRecord) -> Bool { takeover.voters.contains(member.id.rawValue) }
         var description: MemberDescription = MemberDescription()
         if let learner = learners.first(where: staysVoter) {
             (description.id, description.isPromotion) = (learner.id.rawValue, true)
@@ -38,7 +38,7 @@ extension Membership {
     }
 }
 
-extension [ClusterMember] {
+extension [MemberRecord] {
     /// For messages.
     package var labels: String { map(\.label).ordered().joined(separator: ", ") }
 }

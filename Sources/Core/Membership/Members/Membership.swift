@@ -7,7 +7,7 @@ import EtcdBase
 package struct Membership: Sendable, Equatable {
     package var clusterID: ClusterID
     /// Not sorted. `sorted` is ascending by id.
-    package private(set) var members: [MemberID: ClusterMember]
+    package private(set) var members: [MemberID: MemberRecord]
     /// Ids of removed members. They are never used again.
     package private(set) var removed: Set<MemberID>
     /// Nil until the first leader has set it.
@@ -17,17 +17,17 @@ package struct Membership: Sendable, Equatable {
     /// The format of the database, from the row `storageVersion`; nil below 3.6 (formats.md §10).
     package var storageVersion: Version? { (version ?? Version(0, 0)) < Version(3, 6) ? nil : version }
 
-    package init(clusterID: ClusterID, members: [ClusterMember] = [], removed: Set<MemberID> = []) {
+    package init(clusterID: ClusterID, members: [MemberRecord] = [], removed: Set<MemberID> = []) {
         self.clusterID = clusterID
         self.members = Dictionary(members.map { ($0.id, $0) }, uniquingKeysWith: { first, _ in first })
         self.removed = removed
     }
 
-    package var sorted: [ClusterMember] { members.keys.ordered().compactMap { members[$0] } }
+    package var sorted: [MemberRecord] { members.keys.ordered().compactMap { members[$0] } }
 
-    package subscript(id: MemberID) -> ClusterMember? { members[id] }
+    package subscript(id: MemberID) -> MemberRecord? { members[id] }
 
-    package mutating func add(_ member: ClusterMember) {
+    package mutating func add(_ member: MemberRecord) {
         precondition(!removed.contains(member.id), "a removed member's id never comes back")
         members[member.id] = member
     }

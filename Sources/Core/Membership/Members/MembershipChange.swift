@@ -5,10 +5,10 @@ import EtcdWire
 ///
 /// It provides the context of the configuration entry, which is etcd's JSON. Upstream members ignore our further fields.
 package enum MembershipChange: Sendable, Equatable {
-    case add(ClusterMember)
+    case add(MemberRecord)
     /// The entry carries the proposer's `--max-learners`, so that it has the same result on every member and in every replay. A cluster with sites
     /// has room for a standby besides that number.
-    case addLearner(ClusterMember, maxLearners: Int, isBesideStandby: Bool)
+    case addLearner(MemberRecord, maxLearners: Int, isBesideStandby: Bool)
     case promote(MemberID)
     /// Makes a voter a learner, unless `Membership.votersSum` has changed. Only our members know this change.
     case demote(MemberID, votersSum: UInt64)
@@ -38,7 +38,7 @@ package enum MembershipChange: Sendable, Equatable {
         case .update(let id, let peerURLs, let isLearner):
             // Go writes an empty list as null.
             guard !peerURLs.isEmpty else { return "{\"id\":\(id),\"peerURLs\":null\(isLearner ? ",\"isLearner\":true" : "")}" }
-            return ClusterMember(id: id, name: "", peerURLs: peerURLs, isLearner: isLearner).json
+            return MemberRecord(id: id, name: "", peerURLs: peerURLs, isLearner: isLearner).json
         }
     }
 

@@ -10,7 +10,7 @@ package struct StatedMembership: Sendable, Equatable {
     package init() {}
 
     /// Members that were added or removed since are no difference.
-    package func differences(from stored: Membership, me: ClusterMember) -> [String] {
+    package func differences(from stored: Membership, me: MemberRecord) -> [String] {
         var texts: [String] = []
         if stored.members.count == 1, stored.removed.isEmpty, members.count > 1 {
             let stated: String = members.ordered { $0.key < $1.key }.flatMap { name, urls in urls.map { "\(name)=\($0)" } }.joined(separator: ",")

@@ -2,7 +2,7 @@ import EtcdBase
 
 /// A member as the leader sees it.
 package struct MemberHealth: Sendable, Equatable {
-    package var member: ClusterMember
+    package var member: MemberRecord
     /// Since its last answer, or since the leader was elected.
     package var silence = Interval.zero
     /// For how long it has answered and kept up with the log; nil if it does not.
@@ -14,7 +14,7 @@ package struct MemberHealth: Sendable, Equatable {
     /// Of a sync of its log; zero if not known.
     package var syncTime = Interval.zero
 
-    package init(_ member: ClusterMember) { self.member = member }
+    package init(_ member: MemberRecord) { self.member = member }
 
     var isVoter: Bool { !member.isLearner }
 

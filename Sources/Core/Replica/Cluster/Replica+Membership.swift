@@ -81,7 +81,7 @@ extension Replica {
         leadership.nextAnnouncement = now + configuration.electionTimeout.scaled(by: 2)
         // Only the newer form has a place for these two settings.
         guard ClusterVersions.usesInternalRequests(state.membership.version) || !configuration.site.isEmpty || configuration.neverLeads else {
-            var me = ClusterMember(id: configuration.memberID, name: configuration.name, peerURLs: [])
+            var me = MemberRecord(id: configuration.memberID, name: configuration.name, peerURLs: [])
             me.clientURLs = configuration.clientURLs
             return proposeBare(path: "/0/members/\(me.id.hex)/attributes", value: me.attributesJSON)
         }

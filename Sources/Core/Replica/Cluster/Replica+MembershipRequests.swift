@@ -18,7 +18,7 @@ extension Replica {
             var seconds: Int64 = monitors.unixSeconds(now)
             while state.membership.removed.contains(Identity.member(peerURLs: urls, addedAtUnixSeconds: seconds)) { seconds += 1 }
             let id = Identity.member(peerURLs: urls, addedAtUnixSeconds: seconds)
-            let member: ClusterMember = ClusterMember(id: id, name: "", peerURLs: urls, isLearner: message.isLearner)
+            let member: MemberRecord = MemberRecord(id: id, name: "", peerURLs: urls, isLearner: message.isLearner)
             guard member.isLearner else { return MembershipChange.add(member) }
             return .addLearner(member, maxLearners: configuration.maxLearners, isBesideStandby: state.membership.hasSites)
         }
@@ -78,7 +78,7 @@ extension Replica {
     // MARK: Answers
 
     /// Answers a change that was applied. `added`: the new member.
-    func answerChange(_ waiter: WaitingClient, added: ClusterMember?, into effects: inout Effects) {
+    func answerChange(_ waiter: WaitingClient, added: MemberRecord?, into effects: inout Effects) {
         guard waiter.ticket != 0 else { return }
         let responses = effects.responses[Int(waiter.loop)]
         let members = state.membership.sorted.map(\.message)
@@ -123,7 +123,7 @@ extension MembershipChange {
     }
 }
 
-extension ClusterMember {
+extension MemberRecord {
     package var message: Etcdserverpb.Member {
         var message = Etcdserverpb.Member()
         message.id = id.rawValue

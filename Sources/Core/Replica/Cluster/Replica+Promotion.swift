@@ -86,7 +86,7 @@ extension Replica {
         let responses = effects.responses[Int(waiter.loop)]
         if waiter.method == .peerPromote { return responses.answer(waiter.ticket, text: body.string) }
         // The leader's list is newer than this member's.
-        let members = (try? [ClusterMember]([MemberDescription](json: body.span))) ?? state.membership.sorted
+        let members = (try? [MemberRecord]([MemberDescription](json: body.span))) ?? state.membership.sorted
         responses.answer(waiter.ticket, promotionResponse(members.map(\.message)))
     }
 

@@ -19,9 +19,9 @@ struct PublishedCluster {
     /// The version of the membership that `members` and `peers` are from.
     var membershipVersion: UInt64?
     /// Ascending by id.
-    var members: [ClusterMember] = []
+    var members: [MemberRecord] = []
     /// The members of the cluster that this member joins. They are its peers until the log has named them all.
-    var joined: [ClusterMember] = []
+    var joined: [MemberRecord] = []
 }
 
 /// All that a status is made of, apart from the configuration. As long as it is the same, so is the status.
@@ -55,8 +55,8 @@ extension Replica {
         let isJoining = state.membership[configuration.memberID] == nil
         // A member that rejoins is named by old entries, which may not name its leader.
         if !isJoining, !sites.isBehind { published.joined = [] }
-        let joined: [ClusterMember] = published.joined
-        let logged: [ClusterMember] = published.members.filter { member in !sites.isBehind || !joined.contains { $0.id == member.id } }
+        let joined: [MemberRecord] = published.joined
+        let logged: [MemberRecord] = published.members.filter { member in !sites.isBehind || !joined.contains { $0.id == member.id } }
         let others = (logged + joined).filter { $0.id != configuration.memberID }
         let own: MemberHistory = history.own(historyFacts)
         var list = PeerList(members: others.map { PeerList.Peer(id: $0.id, peerURLs: $0.peerURLs) }, removed: own.removed ?? [], isJoining: isJoining)

@@ -164,7 +164,7 @@ package struct ReplicaStatus: Sendable, Equatable {
     /// Nil if no downgrade is in progress.
     package var downgradeTarget: Version?
     package var alarms: [Alarms.Alarm] = []
-    package var members: [ClusterMember] = []
+    package var members: [MemberRecord] = []
     /// Whether reads and writes can be served: a leader is known and the member has caught up once.
     package var isReady = false
 

@@ -25,7 +25,7 @@ extension Replica {
     }
 
     /// Also for a member that has lost its database, or has just joined.
-    var knownMembers: [ClusterMember] { state.membership.sorted + published.joined.filter { state.membership[$0.id] == nil } }
+    var knownMembers: [MemberRecord] { state.membership.sorted + published.joined.filter { state.membership[$0.id] == nil } }
 
     var historyFacts: HistoryFacts {
         var facts = HistoryFacts()

@@ -8,7 +8,7 @@ import StoreV2
 
 /// Whether all members can take v2 requests. A Go member of 3.6 or later ends when it finds one in the log, and so would each restart of it.
 ///
-/// Every member announces itself in the log when it starts, and by that the others know such a member for good (`ClusterMember.endsOnV2`), also while
+/// Every member announces itself in the log when it starts, and by that the others know such a member for good (`MemberRecord.endsOnV2`), also while
 /// it is down. But this note is missing in a database that a Go leader has sent. So the first write also asks the other members which program
 /// they run, and waits for their answers; later ones do so again from time to time, and do not wait. A member that has neither announced itself as a
 /// Go member of 3.6 nor said so in an answer can take the requests. But an imported database has no notes, so with `--keep-bbolt` a member must have answered.
@@ -53,7 +53,7 @@ extension Replica {
     }
 
     /// A member that has to answer before the first v2 write, and has not.
-    private var silentForV2: ClusterMember? {
+    private var silentForV2: MemberRecord? {
         guard rollback.bbolt.isRollbackWanted, state.renewsV2Directories, !state.v2.isStored else { return nil }
         return state.membership.sorted.first { $0.id != configuration.memberID && $0.isStarted && monitors.v2.answers[$0.id] == nil }
     }

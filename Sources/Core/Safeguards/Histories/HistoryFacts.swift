@@ -9,7 +9,7 @@ package struct HistoryFacts {
     /// The last confirmed takeover in the member's data.
     package var lastTakeover: Sitepb.Takeover?
     /// Also for a member that has lost its database, or has just joined.
-    package var members: [ClusterMember] = []
+    package var members: [MemberRecord] = []
     package var removed: Set<MemberID> = []
     /// A second voter that has not started, or zero.
     package var newcomer: MemberID = .zero

@@ -59,7 +59,7 @@ package struct SiteTracking {
     package private(set) var version: UInt64 = 0
     /// As of `membershipVersion`: the members, those of a cluster that this one joins, and the takeovers in its state.
     private(set) var membership: Membership = Membership(clusterID: .zero)
-    private var joined: [ClusterMember] = []
+    private var joined: [MemberRecord] = []
     private var applied: [Sitepb.Takeover] = []
     package private(set) var membershipVersion: UInt64?
 
@@ -117,7 +117,7 @@ package struct SiteTracking {
     }
 
     /// The members of the cluster that this member rejoins. Empty if it does not rejoin.
-    package var rejoinedMembers: [ClusterMember] { isBehind ? memory.members.map(ClusterMember.init) : [] }
+    package var rejoinedMembers: [MemberRecord] { isBehind ? memory.members.map(MemberRecord.init) : [] }
 
     /// The member will never take part in its former cluster with this data again.
     package var isFencedForGood: Bool { isShutOut || !memory.fencedBecause.isEmpty }
@@ -149,7 +149,7 @@ package struct SiteTracking {
     }
 
     /// After a change of the membership, or of the applied takeovers. `joined`: the members of the cluster that this member joins.
-    package mutating func refresh(_ membership: Membership, version: UInt64, applied: [Sitepb.Takeover], joined: [ClusterMember]) {
+    package mutating func refresh(_ membership: Membership, version: UInt64, applied: [Sitepb.Takeover], joined: [MemberRecord]) {
         self.membership = membership
         membershipVersion = version
         self.applied = applied
@@ -164,7 +164,7 @@ package struct SiteTracking {
     }
 
     mutating func update() {
-        let (before, members, me): (Sitepb.Takeover?, [ClusterMember], MemberID) = (known.last, membership.sorted + joined, configuration.memberID)
+        let (before, members, me): (Sitepb.Takeover?, [MemberRecord], MemberID) = (known.last, membership.sorted + joined, configuration.memberID)
         let isLater: Bool = applied.last?.revision ?? 0 > memory.takeovers.last?.revision ?? 0
         known = memory.shutOut || lacksLast || !isLater ? memory.takeovers : applied
         review()
@@ -175,7 +175,7 @@ package struct SiteTracking {
             (aware, participants) = ([], last.confirmed ? [] : Set(last.voters.map { MemberID($0) }))
         }
         // A member without a site may be of a release that answers no greeting.
-        let concerned: [ClusterMember] = members.filter { !$0.site.isEmpty || last.shutOut.contains($0.id.rawValue) }
+        let concerned: [MemberRecord] = members.filter { !$0.site.isEmpty || last.shutOut.contains($0.id.rawValue) }
         strangers = Set(concerned.map(\.id)).subtracting(aware).subtracting([me])
     }
 

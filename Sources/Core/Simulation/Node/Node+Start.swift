@@ -42,7 +42,7 @@ extension Node {
 
     private func putDataAside() {
         (disk, database, durable, durableState, unsynced) = (VirtualDisk(), VirtualDatabase(), DurableLog(), HardState(), [])
-        (founders, remotes, shutOutAt) = (nil, configuration.siteMemory.members.map(ClusterMember.init), nil)
+        (founders, remotes, shutOutAt) = (nil, configuration.siteMemory.members.map(MemberRecord.init), nil)
         configuration.siteMemory = configuration.siteMemory.rejoined
     }
 

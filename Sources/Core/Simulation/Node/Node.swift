@@ -32,9 +32,9 @@ final class Node {
     var configuration: ReplicaConfiguration
     let limits: WALLimits
     /// The founding members; nil for a member that joins later.
-    var founders: [ClusterMember]?
+    var founders: [MemberRecord]?
     /// The members of the cluster that it joins, which only its first process knows.
-    var remotes: [ClusterMember] = []
+    var remotes: [MemberRecord] = []
     var memberID: MemberID
     var clusterID: ClusterID
     var peerURL: String { "http://\(name):2380" }

@@ -21,7 +21,7 @@ extension World {
     }
 
     /// In this profile only spares change the voters. With more voters than before, the quorum would need the spare while the dead voter still counts.
-    func checkSpares(from old: [ClusterMember], to new: [ClusterMember]) {
+    func checkSpares(from old: [MemberRecord], to new: [MemberRecord]) {
         // The founders come into the log one after the other.
         guard old.count(where: { !$0.isLearner }) >= limits.founders - 1, old.contains(where: \.isStarted) else { return }
         let voters = new.count { !$0.isLearner }

@@ -11,12 +11,12 @@ struct OperatorState {
     var damaged: Int?
     /// The membership after the newest entry that any member has applied. A member that has just joined does not know its own
     /// role yet.
-    var membership = (index: LogIndex.zero, members: [ClusterMember]())
+    var membership = (index: LogIndex.zero, members: [MemberRecord]())
 }
 
 extension World {
     /// Notes the membership after the entry at `index`, which a member has applied.
-    func membersChanged(_ members: [ClusterMember], at index: LogIndex) {
+    func membersChanged(_ members: [MemberRecord], at index: LogIndex) {
         guard !members.isEmpty, index >= operations.membership.index else { return }
         if profile.kind == .spares { checkSpares(from: operations.membership.members, to: members) }
         if profile.kind == .sites { checkMove(to: members) }
@@ -26,7 +26,7 @@ extension World {
 
     /// One of two voters has not started, so that the other may be a quorum.
     var awaitsSecondVoter: Bool {
-        let voters: [ClusterMember] = operations.membership.members.filter { !$0.isLearner }
+        let voters: [MemberRecord] = operations.membership.members.filter { !$0.isLearner }
         return voters.count == 2 && voters.contains { !$0.isStarted }
     }
 
@@ -142,7 +142,7 @@ extension World {
         node.clusterID = ClusterID(list.header?.clusterID ?? 0)
         slots[id] = node.slot
         node.remotes = list.members.filter { $0.id != id.rawValue }.map {
-            ClusterMember(id: MemberID($0.id), name: $0.name, peerURLs: $0.peerURLs, clientURLs: $0.clientURLs, isLearner: $0.isLearner)
+            MemberRecord(id: MemberID($0.id), name: $0.name, peerURLs: $0.peerURLs, clientURLs: $0.clientURLs, isLearner: $0.isLearner)
         }
         guard faultsActive, awaitsSecondVoter, list.members.contains(where: { $0.id == id.rawValue && !$0.isLearner }) else {
             node.condition = .down

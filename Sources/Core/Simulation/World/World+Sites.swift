@@ -44,7 +44,7 @@ extension World {
     private func addStandbys() {
         at(.milliseconds(500)) { [unowned self] in
             guard faultsActive else { return }
-            let members: [ClusterMember] = operations.membership.members
+            let members: [MemberRecord] = operations.membership.members
             let isSettled: Bool = !operations.isBusy && members.count >= limits.founders && members.allSatisfy(\.isStarted)
             sites.isComplete = isSettled && members.count >= limits.founders + sites.standbys
             guard !sites.isComplete else { return }
@@ -152,7 +152,7 @@ extension World {
 
     // MARK: Checks
 
-    func checkMove(to members: [ClusterMember]) {
+    func checkMove(to members: [MemberRecord]) {
         let voters: Int = members.count { !$0.isLearner }
         if sites.isComplete, voters < limits.founders { violate(.state, "a move has left \(voters) voters of \(limits.founders)") }
     }

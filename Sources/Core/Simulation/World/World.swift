@@ -220,7 +220,7 @@ package final class World {
             let id = Identity.member(peerURLs: [node.peerURL], token: "simulation")
             node.memberID = id
             slots[id] = node.slot
-            return ClusterMember(id: id, name: node.name, peerURLs: [node.peerURL])
+            return MemberRecord(id: id, name: node.name, peerURLs: [node.peerURL])
         }
         chooseOrigins()
         for node in nodes {

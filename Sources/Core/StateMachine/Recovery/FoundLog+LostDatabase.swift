@@ -21,7 +21,7 @@ extension FoundLog {
 
     /// The members at the log's end, ascending by id: those in the `.snap` file's text, with the changes that follow. Some of these may not be
     /// committed, which does not matter to those who only need addresses.
-    package var members: [ClusterMember] { membership.sorted }
+    package var members: [MemberRecord] { membership.sorted }
 
     /// The same, with the removed ones.
     package var membership: Membership {

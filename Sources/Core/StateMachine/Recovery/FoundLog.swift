@@ -24,13 +24,13 @@ package struct FoundLog: Sendable {
     package var memberID: MemberID
     package var clusterID: ClusterID
     /// The members of a running cluster that this one joins. It connects to them until the log has named them.
-    package var remotes: [ClusterMember]
+    package var remotes: [MemberRecord]
     /// What binds a member that has lost its database (`withoutDatabase`).
     package internal(set) var retained: RetainedLog?
 
     package init(
         snapshot: RaftSnapshot? = nil, entries: [Entry] = [], state: HardState = HardState(), memberID: MemberID,
-        clusterID: ClusterID, remotes: [ClusterMember] = []
+        clusterID: ClusterID, remotes: [MemberRecord] = []
     ) {
         self.snapshot = snapshot
         self.entries = entries
@@ -41,7 +41,7 @@ package struct FoundLog: Sendable {
     }
 
     /// A founding member's log (formats.md §2.7). Every founder writes the same entries.
-    package init(founders: [ClusterMember], me: MemberID) {
+    package init(founders: [MemberRecord], me: MemberID) {
         let founders = founders.ordered { $0.id < $1.id }
         let entries = founders.enumerated().map { position, member in
             let change = ConfigurationChange([.init(.addVoter, member.id)], context: Bytes(member.json))

@@ -16,7 +16,7 @@ import StateMachine
 package struct ForceCheck {
     private let identity: PeerIdentity
     private let history: MemberHistory
-    private let members: [ClusterMember]
+    private let members: [MemberRecord]
     private let directory: DataDirectory
     private let flags: EtcdConfiguration
     private let memory: Sitepb.Memory
@@ -64,7 +64,7 @@ package struct ForceCheck {
         standing.history.unstarted = []
         // A copy at another address must not dial the original cluster. A removed member has no stored address.
         let asksPeers: Bool = isAtStoredAddress || isFlagLeftOver || !history.lists(history.id)
-        let peers: [ClusterMember] = asksPeers ? members : []
+        let peers: [MemberRecord] = asksPeers ? members : []
         var list = PeerList(members: peers.map { PeerList.Peer(id: $0.id, peerURLs: $0.peerURLs) })
         list.history = history
         var disputes = Disputes(patience: patience)

@@ -11,15 +11,15 @@ import StateMachine
 /// therefore contain nothing of this machine. Used once, at the first start.
 package struct InitialCluster: Equatable {
     /// Ascending by id.
-    let members: [ClusterMember]
-    package let me: ClusterMember
+    let members: [MemberRecord]
+    package let me: MemberRecord
     package let id: ClusterID
 
     package init(_ flags: EtcdConfiguration) throws(StartError) {
-        var members: [ClusterMember] = []
+        var members: [MemberRecord] = []
         for founder in flags.initialCluster {
             let urls = founder.peerURLs.map(\.text).ordered()
-            let member = ClusterMember(
+            let member = MemberRecord(
                 id: Identity.member(peerURLs: urls, token: flags.initialClusterToken), name: founder.name, peerURLs: urls)
             if let twin = members.first(where: { $0.id == member.id }) {
                 throw StartError("member exists with identical ID \(member.id.hex): \"\(twin.name)\" and \"\(member.name)\" of --initial-cluster")
@@ -43,7 +43,7 @@ package struct InitialCluster: Equatable {
         return FoundLog(founders: founders, me: me.id)
     }
 
-    var others: [ClusterMember] { members.filter { $0.id != me.id } }
+    var others: [MemberRecord] { members.filter { $0.id != me.id } }
 
     /// The others' addresses, in the order in which they are asked.
     package var otherURLs: [String] { others.flatMap(\.peerURLs).ordered() }

@@ -21,10 +21,10 @@ package struct JoinDecision<Peers: RemotePeers> {
     }
 
     package struct Place: Equatable {
-        package var me: ClusterMember
+        package var me: MemberRecord
         package var clusterID: ClusterID
         /// All members as the running cluster lists them; used until the log has arrived.
-        package var members: [ClusterMember]
+        package var members: [MemberRecord]
     }
 
     package func place(in local: InitialCluster) throws(StartError) -> Place {
@@ -59,7 +59,7 @@ package struct JoinDecision<Peers: RemotePeers> {
     /// Pairs the listed members with the running cluster's by their addresses. Returns this member.
     ///
     /// Equal texts are paired first. What a name resolves to may be outdated, and is then often the address of another member.
-    private func match(_ local: InitialCluster, with cluster: RemoteCluster) throws(StartError) -> ClusterMember {
+    private func match(_ local: InitialCluster, with cluster: RemoteCluster) throws(StartError) -> MemberRecord {
         let listed = cluster.members.map { "\($0.id.hex) \($0.peerURLs.joined(separator: ","))" }.joined(separator: "; ")
         let correction: String = correction(for: cluster)
         guard cluster.members.count == local.members.count else {
@@ -70,8 +70,8 @@ package struct JoinDecision<Peers: RemotePeers> {
                     + "\(cluster.id.hex) has \(cluster.members.count) (\(listed))\(advice)")
         }
         var rest = local.members
-        var me: ClusterMember?
-        var unmatched: [ClusterMember] = []
+        var me: MemberRecord?
+        var unmatched: [MemberRecord] = []
         for existing in cluster.members {
             guard let position = rest.firstIndex(where: { $0.peerURLs == urls(existing.peerURLs).map(\.text).ordered() }) else {
                 unmatched.append(existing)
@@ -159,7 +159,7 @@ package struct JoinDecision<Peers: RemotePeers> {
         return isDowngrading ? above...above : ClusterVersions.minimum...ClusterVersions.newestJoined(by: own)
     }
 
-    private func versions(of member: ClusterMember, failures: inout [String]) -> RemoteVersion? {
+    private func versions(of member: MemberRecord, failures: inout [String]) -> RemoteVersion? {
         for url in member.peerURLs {
             let reason: String
             switch peers.get("/version", at: url, timeout: timeout) {

@@ -30,7 +30,7 @@ package final class KnownDirectories {
     }
 
     /// Why the member is refused, if it is.
-    package func judge(_ id: MemberID, number: UInt64, isConfirmed: Bool = true, member: ClusterMember?) -> String? {
+    package func judge(_ id: MemberID, number: UInt64, isConfirmed: Bool = true, member: MemberRecord?) -> String? {
         switch numbers.judge(id, number: number, isConfirmed: isConfirmed, member: member) {
         case .known: return nil
         case .replaced(let reason): return reason

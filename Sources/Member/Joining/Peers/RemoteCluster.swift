@@ -10,9 +10,9 @@ import Service
 package struct RemoteCluster: Equatable {
     package var id: ClusterID
     /// Ascending by id.
-    package var members: [ClusterMember]
+    package var members: [MemberRecord]
 
-    package subscript(id: MemberID) -> ClusterMember? { members.first { $0.id == id } }
+    package subscript(id: MemberID) -> MemberRecord? { members.first { $0.id == id } }
 
     /// Asks the addresses in turn until one gives a list. One that has not `count` members may be of a member that is behind, and is the last resort.
     package static func fetch(

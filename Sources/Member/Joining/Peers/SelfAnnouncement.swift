@@ -183,11 +183,11 @@ package struct SelfAnnouncement<Peers: RemotePeers> {
         return .init(me: me, clusterID: id, members: running.members)
     }
 
-    private func hasOwnAddress(_ member: ClusterMember) -> Bool { member.peerURLs.contains { ownURLs.contains($0) } }
+    private func hasOwnAddress(_ member: MemberRecord) -> Bool { member.peerURLs.contains { ownURLs.contains($0) } }
 }
 
 extension RemoteCluster {
     init(_ listing: MemberListing) {
-        self.init(id: listing.clusterID, members: listing.members.map(ClusterMember.init).ordered { $0.id < $1.id })
+        self.init(id: listing.clusterID, members: listing.members.map(MemberRecord.init).ordered { $0.id < $1.id })
     }
 }

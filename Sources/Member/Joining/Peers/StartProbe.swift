@@ -29,7 +29,7 @@ package struct StartProbe {
 
     /// Answers dials, and dials the members of `list`, until `isOver`. That gets what was met since its last call.
     func run(
-        as identity: PeerIdentity, _ list: PeerList, among members: [ClusterMember], in directory: DataDirectory,
+        as identity: PeerIdentity, _ list: PeerList, among members: [MemberRecord], in directory: DataDirectory,
         until isOver: ([Encounter], Instant) -> Bool
     ) throws {
         let loop = try EventLoop()
@@ -60,7 +60,7 @@ package struct StartProbe {
         let versionJSON: Bytes = ReplicaStatus().versionJSON
         private let directories: KnownDirectories
 
-        init(_ members: [ClusterMember], _ directories: KnownDirectories) {
+        init(_ members: [MemberRecord], _ directories: KnownDirectories) {
             membersJSON = Bytes("[" + members.map(\.json).joined(separator: ",") + "]\n")
             self.directories = directories
         }

@@ -135,7 +135,7 @@ extension PodLink: PodMember {
             guard try WALReader.exists(log) else { return try Files.kind(snap) == nil || Files.list(snap).isEmpty ? nil : .unreadable }
             let found = FoundLog(try WALReader.recover(log, snapshots: SnapFiles(snap), use: .inspection, acceptsLoss: true) { _ in })
             // The log's commit index lags, so all its entries count.
-            let members: [ClusterMember] = found.members
+            let members: [MemberRecord] = found.members
             let voters: [MemberID] = members.filter { !$0.isLearner }.map(\.id)
             var data = VolumeData(cluster: found.clusterID, member: found.memberID, voters: Set(voters))
             data.term = (found.entries.last?.term ?? found.base.term).rawValue

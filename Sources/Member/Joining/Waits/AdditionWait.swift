@@ -24,7 +24,7 @@ package struct AdditionWait {
 
     private enum Finding {
         /// With all members.
-        case listed([ClusterMember])
+        case listed([MemberRecord])
         case unlisted
         case noAnswer
     }
@@ -96,20 +96,20 @@ package struct AdditionWait {
 
     /// Some of the others may be behind.
     private func ask(_ client: PooledHTTPClient) -> Finding {
-        func members(in answer: RemoteAnswer?) -> [ClusterMember] { .init((try? answer?.members()) ?? []) }
+        func members(in answer: RemoteAnswer?) -> [MemberRecord] { .init((try? answer?.members()) ?? []) }
         let outcomes = client.askPeers(at: otherURLs, timeout: max(.seconds(2), flags.peerDialTimeout)) { members(in: $0).contains(where: isOwn) }
-        let lists: [[ClusterMember]] = outcomes.values.map { members(in: try? $0.get()) }
+        let lists: [[MemberRecord]] = outcomes.values.map { members(in: try? $0.get()) }
         if let members = lists.first(where: { $0.contains(where: isOwn) }) { return .listed(members) }
         return lists.joined().isEmpty ? .noAnswer : .unlisted
     }
 
     /// A member has no name before it has started, and its address may be changed later.
-    private func isOwn(_ member: ClusterMember) -> Bool {
+    private func isOwn(_ member: MemberRecord) -> Bool {
         member.name == flags.name || flags.advertisePeerURLs.contains { member.peerURLs.contains($0.text) }
     }
 
     /// The members may have changed since the settings were written.
-    private func joining(_ members: [ClusterMember]) -> EtcdConfiguration {
+    private func joining(_ members: [MemberRecord]) -> EtcdConfiguration {
         guard !flags.hasLog else { return flags }
         var joining: EtcdConfiguration = flags
         joining.initialClusterState = .existing

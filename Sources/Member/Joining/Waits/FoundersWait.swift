@@ -28,14 +28,14 @@ package struct FoundersWait {
 
     /// What is known about one address.
     private final class Question {
-        let member: ClusterMember
+        let member: MemberRecord
         let url: TransportURL
         var answer: FoundingCheck.Answer?
         var failure: String?
         /// Nil while the answer is awaited.
         var askAt: Instant? = Clock.now
 
-        init(_ member: ClusterMember, _ url: TransportURL) {
+        init(_ member: MemberRecord, _ url: TransportURL) {
             self.member = member
             self.url = url
         }

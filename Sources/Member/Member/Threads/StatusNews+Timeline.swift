@@ -36,8 +36,8 @@ extension StatusNews {
         return event
     }
 
-    private static func memberEvents(_ old: [ClusterMember], _ new: [ClusterMember]) -> [TimelineEvent] {
-        func event(_ member: ClusterMember, _ severity: TimelineEvent.Severity, _ what: String) -> TimelineEvent {
+    private static func memberEvents(_ old: [MemberRecord], _ new: [MemberRecord]) -> [TimelineEvent] {
+        func event(_ member: MemberRecord, _ severity: TimelineEvent.Severity, _ what: String) -> TimelineEvent {
             let detail: String = ((member.name.isEmpty ? [] : [member.name]) + member.peerURLs).joined(separator: " ")
             return TimelineEvent(.member, severity, "\(TimelineEvent.member(member.id.rawValue)) \(what)", detail: detail)
         }

@@ -145,7 +145,7 @@ struct StatusNews {
         status.members.first { $0.id == id }?.name ?? ""
     }
 
-    private static func text(_ member: ClusterMember) -> String {
+    private static func text(_ member: MemberRecord) -> String {
         "\(member.id.hex) \(member.isStarted ? member.name : "(unstarted)") \(member.peerURLs.joined(separator: ","))"
     }
 }

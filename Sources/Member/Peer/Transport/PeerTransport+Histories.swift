@@ -15,7 +15,7 @@ struct PeerDetails {
     let origin: Origin?
     var expiresAt: Instant
     var state: Sitepb.MemberState?
-    var members: [ClusterMember]?
+    var members: [MemberRecord]?
     /// It has posted a heartbeat lately.
     var leadsUntil: Instant?
     var nextQuestion: Instant = .init(nanoseconds: .min)
@@ -150,7 +150,7 @@ extension PeerTransport {
             let answerer: MemberHistory = PeerHeaders.history(of: peer.id) { response.header($0) }
             guard answerer.directory == peer.directory, answerer.origin == peer.origin else { return }
             if peer.program == .upstream {
-                known.members = try? [ClusterMember]([MemberDescription](json: response.body.span))
+                known.members = try? [MemberRecord]([MemberDescription](json: response.body.span))
             } else {
                 known.state = try? Sitepb.MemberState(decoding: response.body.span)
             }

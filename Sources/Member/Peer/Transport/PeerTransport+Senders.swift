@@ -76,7 +76,7 @@ extension PeerTransport {
 
     private var isAnyPeerActive: Bool { peers.values.contains { $0.activeSince != nil } }
 
-    private func concluded(_ id: MemberID, _ members: [ClusterMember]) {
+    private func concluded(_ id: MemberID, _ members: [MemberRecord]) {
         guard !isClosed, link(to: id) == nil, !removed.contains(id) else { return }
         guard let member = members.first(where: { $0.id == id }) else {
             guard mayLog("stranger \(id.hex)") else { return }

@@ -9,7 +9,7 @@ import Storage
 package struct DataSummary {
     package private(set) var revision: Int64 = 1
     package private(set) var keyCount: Int = 0
-    package private(set) var members: [ClusterMember] = []
+    package private(set) var members: [MemberRecord] = []
     /// The number of the data directory that the snapshot was saved from, if the file has it.
     package private(set) var origin: UInt64?
     /// In nanoseconds since 1970. A snapshot does not record when it was saved.
@@ -39,9 +39,9 @@ package struct DataSummary {
             guard let hash = try Self.hashOfKey(in: value) else { return }
             if isTombstone { keys.remove(hash) } else { keys.insert(hash) }
         }
-        var found: [ClusterMember] = []
+        var found: [MemberRecord] = []
         try database.scan(.members) { _, value, _ in
-            if let description = try? MemberDescription(json: value) { found.append(ClusterMember(description)) }
+            if let description = try? MemberDescription(json: value) { found.append(MemberRecord(description)) }
         }
         var bytes = ByteBuffer()
         try FileDescriptor(path).read(BoltOrigin.byteCount, at: BoltOrigin.offset, into: &bytes)

@@ -14,7 +14,7 @@ extension StoredKeys {
     package func roles() throws(ToolError) -> [Authpb.Role] { try rows(.authRoles) { try Authpb.Role(decoding: $1) } }
     package func leases() throws(ToolError) -> [Leasepb.Lease] { try rows(.lease) { try Leasepb.Lease(decoding: $1) } }
     package func alarms() throws(ToolError) -> [Etcdserverpb.AlarmMember] { try rows(.alarm) { key, _ in try .init(decoding: key) } }
-    package func members() throws(ToolError) -> [ClusterMember] { try rows(.members) { ClusterMember(try MemberDescription(json: $1)) } }
+    package func members() throws(ToolError) -> [MemberRecord] { try rows(.members) { MemberRecord(try MemberDescription(json: $1)) } }
 
     /// As in the response to MemberList.
     package func listedMembers() throws(ToolError) -> [Etcdserverpb.Member] {

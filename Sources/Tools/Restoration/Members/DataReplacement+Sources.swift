@@ -25,7 +25,7 @@ extension DataReplacement {
         let founders = (voters + learners).map { member in
             let urls = member.peerURLs.map(\.text).ordered()
             let isLearner = learners.contains { $0.name == member.name }
-            return ClusterMember(id: Identity.member(peerURLs: urls, token: token), name: member.name, peerURLs: urls, isLearner: isLearner)
+            return MemberRecord(id: Identity.member(peerURLs: urls, token: token), name: member.name, peerURLs: urls, isLearner: isLearner)
         }
         guard Set(founders.map(\.id)).count == founders.count else { throw ToolError("two members have the same peer URLs: give each its own") }
         let source = try OpenedDatabase(
@@ -63,7 +63,7 @@ extension DataReplacement {
     /// Builds an empty cluster whose only member is `member`.
     package func prepare(founding member: EtcdConfiguration.Member) throws(ToolError) {
         let urls: [String] = member.peerURLs.map(\.text)
-        let founder = ClusterMember(id: Identity.member(peerURLs: urls, token: "founded-\(Entropy.number())"), name: member.name, peerURLs: urls)
+        let founder = MemberRecord(id: Identity.member(peerURLs: urls, token: "founded-\(Entropy.number())"), name: member.name, peerURLs: urls)
         let log: FoundLog = .init(founders: [founder], me: founder.id)
         try RejoiningData(self, name: member.name).finish(
             memberID: founder.id.rawValue, clusterID: log.clusterID.rawValue, entries: log.entries, state: log.state)

@@ -3,10 +3,8 @@ import EtcdWire
 import Histories
 import Membership
 
-// The rules of the module `Membership`, for tools that use the client library. Both modules have a type `ClusterMember`, so no file imports both.
-
 extension [Etcdserverpb.Member] {
-    init(_ members: [ClusterMember]) {
+    init(_ members: [MemberRecord]) {
         self = members.map { member in
             var message = Etcdserverpb.Member()
             message.id = member.id.rawValue

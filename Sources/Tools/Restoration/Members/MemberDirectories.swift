@@ -51,8 +51,8 @@ package struct MemberDirectories {
     package func contains(directory: String) -> Bool { names.contains { Files.stamp(path($0)) == Files.stamp(directory) } }
 
     /// The members that the most advanced log lists. Nil if no log lists a member.
-    var newestMembers: [ClusterMember]? {
-        let views: [(commit: LogIndex, members: [ClusterMember])] = names.compactMap { name in
+    var newestMembers: [MemberRecord]? {
+        let views: [(commit: LogIndex, members: [MemberRecord])] = names.compactMap { name in
             let member: String = path(name) + "/member"
             do {
                 let found: WALReader.Recovered = try WALReader.recover(member + "/wal", snapshots: SnapFiles(member + "/snap"), use: .inspection) {

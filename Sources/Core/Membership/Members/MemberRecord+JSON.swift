@@ -3,7 +3,7 @@ import EtcdWire
 
 /// The JSON forms of a member: configuration-change contexts, rows of the bucket `members`, v2 attributes (formats.md §2.7,
 /// §4.2, §8). Each founding member writes these bytes by itself, and they must be equal: the order of the fields is part of the format.
-extension ClusterMember {
+extension MemberRecord {
     /// `{"id":N,"peerURLs":[…],"isLearner":true?,"name":"…"?,"clientURLs":[…]?,"endsOnV2":true?,"replaces":N?,"isNewcomer":true?,
     /// "site":"…"?,"neverLeads":true?}`; etcd does not know the last five.
     package var json: String {
@@ -44,7 +44,7 @@ extension ClusterMember {
     }
 }
 
-extension ClusterMember {
+extension MemberRecord {
     package init(_ description: MemberDescription) {
         self.init(
             id: MemberID(description.id), name: description.name, peerURLs: description.peerURLs,
@@ -63,7 +63,7 @@ extension ClusterMember {
     }
 }
 
-extension [ClusterMember] {
+extension [MemberRecord] {
     /// Ascending by id.
-    package init(_ descriptions: [MemberDescription]) { self = descriptions.map(ClusterMember.init).ordered { $0.id < $1.id } }
+    package init(_ descriptions: [MemberDescription]) { self = descriptions.map(MemberRecord.init).ordered { $0.id < $1.id } }
 }

@@ -1,7 +1,7 @@
 import EtcdBase
 
 /// A member of the cluster, as the log and the database describe it.
-package struct ClusterMember: Equatable, Sendable {
+package struct MemberRecord: Equatable, Sendable {
     package var id: MemberID
     /// Empty until the member has started and published its attributes.
     package var name: String

@@ -66,7 +66,7 @@ struct MemberRestore {
         let promotesItself: Bool = own?.staysLearner == false
         let isLearner = promotesItself || list.find(member)?.isLearner ?? !hasPlace
         try stop(list.find(member), replacement)
-        try compare(directories)
+        try compare(directories, isListed: list.find(member) != nil)
         RestoreInterruption.enter(.replacing)
         let id = try renew(asLearner: isLearner)
         let kept = try offline { () throws(ToolError) in
@@ -96,11 +96,11 @@ struct MemberRestore {
     }
 
     /// Shows both sides. The member may have the last copy of the data, if the others have started again without it.
-    private func compare(_ directories: MemberDirectories) throws(ExitError) {
+    private func compare(_ directories: MemberDirectories, isListed: Bool) throws(ExitError) {
         guard let own = StoredAmount(directory: directories.path(member.name)), let cluster = StoredAmount.ask(try admin.command.client())?.amount
         else { return }
         Terminal.error("\(member.name) has \(own). The cluster has \(cluster)\n")
-        guard cluster.keys == 0, cluster.revision < own.revision, own.keys ?? 0 > 0 else { return }
+        guard isListed, cluster.keys == 0, cluster.revision < own.revision, own.keys ?? 0 > 0 else { return }
         try admin.confirm(
             "The cluster has none of these keys. Replace them anyway?",
             otherwise: "replace the keys of \(member.name) with an empty cluster's. To keep them, stop the other members, and restore from this one")

@@ -57,6 +57,8 @@ package struct MachineSettings: Sendable, Equatable {
     private static func url(_ scheme: String, _ host: String, _ port: UInt16) -> String { "\(scheme)://\(HostAndPort(host, port))" }
 
     private var numeric: SocketAddress? { SocketAddress(numericHost: address, port: 0) }
+    /// Peers compare the address of a connection with the certificate, and the machine may have several.
+    package var source: SocketAddress? { numeric }
     package var isLoopback: Bool { numeric?.isLoopback ?? false }
 
     package var clientURL: String { clientURL(at: address) }

@@ -45,7 +45,7 @@ final class Machine {
         guard !Self.namesOtherCluster(invocation, configuration, isOfUnit: environment.file != nil) else { return nil }
         (settings, isOfUnit) = (configuration, environment.file != nil)
         let tls: TLSSettings = configuration.peerSecurity.connecting(as: configuration.peerSecurity.identity)
-        peers = PeerSurvey(as: tls, timeout: .seconds(1) + configuration.electionTimeout)
+        peers = PeerSurvey(as: tls, from: configuration.credentials?.settings.source, timeout: .seconds(1) + configuration.electionTimeout)
         do throws(TLSError) { if !tls.files.isEmpty { try peers.credentials.current() } } catch {
             throw .arguments("\(error.description). Mount the member's certificates at the same path for etcd-admin")
         }

@@ -3,6 +3,7 @@ import EtcdHTTP
 import EtcdNetwork
 import EtcdSystem
 import EtcdWire
+import MemberFlags
 import Service
 
 /// Asks members at their peer URLs, with one machine's certificate, and remembers why an address has not answered.
@@ -17,16 +18,17 @@ final class PeerSurvey {
     }
 
     let credentials: TLSCredentials
+    private let dialer: Dialer
     private let timeout: Interval
     /// Why an address has not answered when it was last asked for the members.
     private(set) var failures: [TransportURL: String] = [:]
 
-    init(as tls: TLSSettings, timeout: Interval = .seconds(3)) {
+    init(as tls: TLSSettings, from source: SocketAddress?, timeout: Interval = .seconds(3)) {
         credentials = TLSCredentials(.client, tls, purpose: "connections to members", logger: Logger(level: .error))
-        self.timeout = timeout
+        (dialer, self.timeout) = (Dialer.secure(credentials, application: nil).from(source), timeout)
     }
 
-    private var dialer: Dialer { .secure(credentials, application: nil) }
+    convenience init(as machine: MachineCredentials) { self.init(as: machine.peerTLS, from: machine.settings.source) }
 
     /// Asks these addresses, and then those that their answers add.
     func follow(_ known: [TransportURL]) -> [Answer] {

@@ -69,7 +69,7 @@ struct JoinCommand {
     private func run() throws(ExitError) {
         let current: (member: MemberID, cluster: ClusterID)? = setup.directories.owner(ofLog: name)
         if let present = setup.present, let current, current.cluster == cluster, present.settings.peerURL == setup.settings.peerURL,
-            members(as: present.peerTLS, at: invitation.peerURLs)?.contains(where: { $0.id == current.member.rawValue }) == true
+            members(as: present, at: invitation.peerURLs)?.contains(where: { $0.id == current.member.rawValue }) == true
         {
             try offline { () throws(ToolError) in try setup.replacement.markFinished() }
             return Terminal.print("\(name) has already joined cluster \(cluster.hex). If it does not run, start it with \(setup.startCommand)\n")
@@ -82,13 +82,13 @@ struct JoinCommand {
         settings.isInsecure = [String: String](labelledIn: answer)["insecure"] == "true"
         let authorities: MachineAuthorities = try offline { () throws(ToolError) in try reported { try .init(text: answer, source: url.text) } }
         let credentials: MachineCredentials = try setup.stage(authorities, as: settings)
-        guard let listed = members(as: credentials.peerTLS, at: [url]) else { throw .refusal("\(url.text) no longer answers. Try again") }
+        guard let listed = members(as: credentials, at: [url]) else { throw .refusal("\(url.text) no longer answers. Try again") }
         let admin: AdminContext = calling(listed, credentials)
         if current != nil { try confirmReplacement(admin) }
         let awaited: Etcdserverpb.Member? = listed.first { $0.peerURLs.contains(settings.peerURL.text) && $0.isAwaited(in: cluster) }
         if awaited != nil {
             let known: [TransportURL] = listed.flatMap(\.peerURLs).compactMap { try? TransportURL($0) }
-            try Rebuild(at: url, PeerSurvey(as: credentials.peerTLS), known: known)?.approve(own: nil, admin)
+            try Rebuild(at: url, PeerSurvey(as: credentials), known: known)?.approve(own: nil, admin)
         }
         let id: UInt64 = if let awaited { awaited.id } else { try addLearner(admin) }
         try offline { () throws(ToolError) in
@@ -106,8 +106,8 @@ struct JoinCommand {
 
     // MARK: The peer port
 
-    private func members(as tls: TLSSettings, at urls: [TransportURL]) -> [Etcdserverpb.Member]? {
-        PeerSurvey(as: tls).ask(urls).first { $0.cluster == cluster && !$0.members.isEmpty }?.members
+    private func members(as machine: MachineCredentials, at urls: [TransportURL]) -> [Etcdserverpb.Member]? {
+        PeerSurvey(as: machine).ask(urls).first { $0.cluster == cluster && !$0.members.isEmpty }?.members
     }
 
     /// Returns the CA's key and the cluster's settings, and who has sent them. Asks again only while a member has no quorum.
@@ -116,7 +116,7 @@ struct JoinCommand {
         while true {
             var (failures, statuses): ([String], Set<Int>) = ([], [])
             for url in invitation.peerURLs {
-                let outcome: RemoteAnswer.Outcome = PeerSurvey(as: invitation.tls).send("POST", Invitation.path, to: url)
+                let outcome: RemoteAnswer.Outcome = PeerSurvey(as: invitation.tls, from: setup.settings.source).send("POST", Invitation.path, to: url)
                 do throws(RemoteFailure) { return (try outcome.get().accepted().body.string, url) } catch { failures.append("\(url.text): \(error)") }
                 statuses.insert((try? outcome.get().status) ?? 0)
             }
@@ -142,7 +142,7 @@ struct JoinCommand {
     }
 
     private func confirmReplacement(_ admin: AdminContext) throws(ExitError) {
-        let state: Sitepb.MemberState? = setup.present.flatMap { PeerSurvey(as: $0.peerTLS).states(at: [$0.settings.peerURL]).values.first }
+        let state: Sitepb.MemberState? = setup.present.flatMap { PeerSurvey(as: $0).states(at: [$0.settings.peerURL]).values.first }
         let own: String = (state.flatMap(StoredAmount.init) ?? StoredAmount(directory: setup.directories.root))?.description ?? "data that cannot be read"
         let other: String = StoredAmount.ask(try admin.command.client()).map { " The inviting cluster has \($0.amount)" } ?? ""
         Terminal.error("This machine's member \(setup.present?.settings.name ?? name) has \(own).\(other)\n")

@@ -101,7 +101,7 @@ struct RotationCommand {
         for member in members {
             guard let url = url(of: member).first else { continue }
             // The own member replaces the certificate's file while this command runs.
-            let peers: PeerSurvey = .init(as: machine.settings.credentials?.peerTLS ?? TLSSettings())
+            let peers: PeerSurvey = machine.settings.credentials.map { PeerSurvey(as: $0) } ?? machine.peers
             let outcome: RemoteAnswer.Outcome = peers.send("PUT", MachineAuthorities.path, body: Bytes(authorities.text), to: url)
             do throws(RemoteFailure) { hasChanged = try !outcome.get().accepted().body.isEmpty || hasChanged } catch {
                 let place: String = (try? outcome.get().status) == 409 ? "on the machine of \(Self.label(member))" : "again"

@@ -9,6 +9,12 @@ import Service
 
 /// What a member does for `etcd-admin` with one member on each machine.
 extension Member {
+    /// `systemctl start` must return, because the operator has yet to run `join` on the other machines.
+    func endStartBeforeQuorum() {
+        service.tell(.awaitsOthers)
+        beginSignsOfLife()
+    }
+
     /// Nil if the user manages the member's settings.
     @_optimize(none)
     func startAgent(_ found: Bootstrapped, _ status: SharedStatus) throws(StartError) -> MachineAgent? {

@@ -68,7 +68,7 @@ extension Member {
 
     /// The replica's thread is asked each time: a member whose replica stands still is ended, though its connections still answer.
     func beginSignsOfLife() {
-        guard let interval = service.signOfLifeInterval else { return }
+        guard signs == nil, let interval = service.signOfLifeInterval else { return }
         signs = SignsOfLife(every: interval, on: loop) { [replicaInbox, control] in
             replicaInbox.post(.echo { control.post(.alive) })
         }

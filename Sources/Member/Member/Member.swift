@@ -303,6 +303,7 @@ package final class Member {
         } catch {
             throw StartError("\(error)")
         }
+        if parts.awaitsRestoredPeers { endStartBeforeQuorum() }
         return peers
     }
 

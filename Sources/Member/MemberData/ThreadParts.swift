@@ -6,6 +6,7 @@ import Storage
 package final class ThreadParts: @unchecked Sendable {
     package let walDirectory: String
     package let writer: BackendWriter
+    package let awaitsRestoredPeers: Bool
     package var bbolt: KeptBbolt?
     private var replica: Replica?
     private var wal: WALWriter?
@@ -13,6 +14,7 @@ package final class ThreadParts: @unchecked Sendable {
     init(replica: consuming Replica, wal: consuming WALWriter, walDirectory: String, writer: BackendWriter) {
         self.walDirectory = walDirectory
         self.writer = writer
+        awaitsRestoredPeers = replica.awaitsRestoredPeers
         self.replica = .some(replica)
         self.wal = .some(wal)
     }

@@ -78,7 +78,7 @@ extension Replica {
     private var hasRunBefore: Bool { state.membership[configuration.memberID]?.clientURLs.isEmpty == false }
 
     /// `etcd-admin restore` has run on this machine, and the cluster has not had a quorum since.
-    private var awaitsRestoredPeers: Bool {
+    package var awaitsRestoredPeers: Bool {
         guard let own = state.membership[configuration.memberID], state.membership.members.count > 1 else { return false }
         return RestoredIdentity.isAwaited(own.message, in: configuration.clusterID)
     }

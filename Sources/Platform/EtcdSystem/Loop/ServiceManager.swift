@@ -4,6 +4,8 @@ import EtcdBase
 package final class ServiceManager: Sendable {
     package enum News: Equatable, Sendable {
         case ready
+        /// Started, but without a quorum.
+        case awaitsOthers
         case reloading
         case stopping
         /// To be told more often than every `signOfLifeInterval`.
@@ -29,6 +31,7 @@ package final class ServiceManager: Sendable {
         let text =
             switch news {
             case .ready: "READY=1\nSTATUS=serving clients"
+            case .awaitsOthers: "READY=1\nSTATUS=waiting for the other machines to join"
             case .reloading: "RELOADING=1\nMONOTONIC_USEC=\(Clock.now.nanoseconds / 1000)\nSTATUS=reading the settings again"
             case .stopping: "STOPPING=1\nSTATUS=letting running calls finish"
             case .alive: "WATCHDOG=1"

@@ -185,8 +185,13 @@ def test_a_full_cluster_survives_and_can_be_emptied_and_filled_again(megabytes):
         cluster.same_hash()
         run.empty()
         until(run.large_value, lambda: f"room after {run.steps[-5:]}")
-        run.fill([run.new_keys], [1])
-        assert run.keys * (run.key_bytes + 70) > (megabytes << 20) // 4
+
+        def is_filled_again():
+            # A follower that lags behind causes refusals that pass.
+            run.fill([run.new_keys], [1])
+            return run.keys * (run.key_bytes + 70) > (megabytes << 20) // 4
+
+        until(is_filled_again, lambda: f"more than {run.keys} keys fit")
         cluster.same_hash()
         run.check_alive()
 

@@ -29,7 +29,8 @@ SEQUENCES = {
     "first write": (f"{STATIC}; remove m0 at=m2; remove m1 at=m2; restore m0 m1 from=s1 cluster=m0,m1,m2", "m0", "diverged"),
     "rejection": (f"{STATIC}; image m0; stop {ALL}; wipe {ALL}; start {ALL}; write m1; boot m0", "m0", "exited"),
     "leftover member": (f"{STATIC}; static m3 token=other; move m2 to=m3; wipe m0 m1; start m0 m1; write m0; heal; start m2", "m2", "exited"),
-    "different restores": (f"{STATIC}; wipe {ALL}; restore m0 from=s1 cluster=m0,m1,m2; start m1; start m2", "m2", "exited"),
+    # The first one that founds the cluster exits. If that is before it has answered the other one, that one keeps waiting.
+    "different restores": (f"{STATIC}; wipe {ALL}; restore m0 from=s1 cluster=m0,m1,m2; start m1; start m2", "m1 m2", "exited"),
     "outdated start": ("static m0; image m0; add m1 at=m0; write m1; boot m0", "m0", "diverged"),
     "empty member": (f"{GROWN}; stop m2; wipe m0; start m0", "m0", "diverged"),
 }
@@ -49,7 +50,8 @@ def await_start(fleet: Fleet, name: str) -> None:
 
 @pytest.mark.parametrize("rule", SEQUENCES)
 def test_a_rule_acts_in_its_sequence(rule):
-    text, name, expected = SEQUENCES[rule]
+    text, names, expected = SEQUENCES[rule]
+    name = names.split()[-1]
 
     def run():
         with contextlib.closing(Fleet(paths.OURS, paths.OUR_UTL)) as fleet:
@@ -59,7 +61,7 @@ def test_a_rule_acts_in_its_sequence(rule):
                     await_start(fleet, step.machines[0])
 
             def is_as_expected() -> bool:
-                return state_of(fleet, name) == expected
+                return expected in [state_of(fleet, one) for one in names.split()]
 
             def describe() -> str:
                 return f"{name} {state_of(fleet, name)}\n{fleet.machines[name].log_tail()}"

@@ -294,8 +294,9 @@ def test_a_restore_that_is_interrupted_later_is_finished(admin, three):
         os.close(writer)
         until((three.members[0].data / ".before-restore").exists, "the restore replaces the data")
         restore.terminate()
-        assert "has revision 2, 1 key" in restore.stderr.readline()
-        assert "it is being finished" in restore.stderr.readline()
+        said = (line for line in restore.stderr if not line.startswith(("Plan:", "  ")))
+        assert "has revision 2, 1 key" in next(said)
+        assert "it is being finished" in next(said)
         assert "Restored m1" in printed.read() and restore.wait() == 0
     admin.restart(*three.members)
     assert three.any().get(b"key") == b"saved"

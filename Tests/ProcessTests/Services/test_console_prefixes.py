@@ -80,6 +80,48 @@ def test_an_import_has_the_preview_of_etcdctl_and_overwrites_no_later_write(memb
     assert all_pairs(client) == before
 
 
+UNDO_FLAGS = [[], ["--keep-new"], ["--only-missing"], ["--without-lease"]]
+# What has happened to a key, and the lists of the preview that have it with each of those flags.
+UNDO_RULES = {
+    "same": ("", "", "", ""),
+    "changed": ("change", "change", "keep", "change"),
+    "changed-back": ("", "", "", ""),
+    "created": ("delete", "", "", "delete"),
+    "deleted": ("create", "create", "create", "create"),
+    "created-again": ("change", "keep", "keep", "change"),
+    "lease-added": ("change", "change", "keep", "change"),
+    "lease-ended": ("lease_gone", "lease_gone", "lease_gone", "create lease_gone"),
+    "lease-ended-and-written-again": ("", "", "", ""),
+}
+
+
+def test_the_console_and_etcdctl_follow_one_table_of_undo_rules(member, client, browser):
+    for lease in (1, 2):
+        client.call("LeaseGrant", ID=lease, TTL=3600)
+    for name in UNDO_RULES.keys() - {"created"}:
+        since = put(client, f"/app/{name}".encode(), b"1", lease=1 if name.startswith("lease-ended") else 0)
+    client.call("LeaseRevoke", ID=1)
+    for name in (b"deleted", b"created-again"):
+        client.call("DeleteRange", key=b"/app/" + name)
+    put_all(client, {b"/app/" + name: b"2" for name in (b"changed", b"changed-back", b"created", b"created-again")})
+    for name, lease in ((b"changed-back", 0), (b"lease-added", 2), (b"lease-ended-and-written-again", 2)):
+        put(client, b"/app/" + name, b"1", lease=lease)
+    page = browser.open(address(member, prefix="/app/"))
+    dialog = page.get_by_role("dialog")
+    for column, flags in enumerate(UNDO_FLAGS):
+        words = ["undo", "/app/", f"--to={since}", *flags]
+        report = json.loads(etcdctl(member, *words, "--dry-run", "-w", "json"))
+        listed = {(entry["key"], kind) for kind in ("create", "change", "delete", "keep", "lease_gone") for entry in report[kind]}
+        assert listed == {(f"/app/{name}", kind) for name, row in UNDO_RULES.items() for kind in row[column].split()}, flags
+        page.keyboard.press("Escape")
+        button(page, "Undo…").click()
+        dialog.get_by_label("Go back to revision").fill(str(since))
+        for flag in flags:
+            dialog.get_by_label(flag).check()
+        button(dialog, "Preview").click()
+        check_preview(dialog, member, *words)
+
+
 def test_an_undo_has_the_preview_of_etcdctl_in_each_mode_and_survives_a_lost_answer(member, client, browser):
     put_all(client, {b"/app/deleted": b"1", b"/app/changed": b"1", b"/app/again": b"1", b"/app/same": b"1"})
     before = all_pairs(client)

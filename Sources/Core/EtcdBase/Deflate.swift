@@ -15,7 +15,8 @@ package enum Deflate: Int32 {
     private static let streamBytes: Int32 = unsafe Int32(MemoryLayout<z_stream>.size)
 
     package func compress(_ plain: [UInt8]) -> [UInt8] {
-        var (stream, out) = unsafe (z_stream(), ByteBuffer())
+        var stream = unsafe z_stream()
+        var out = ByteBuffer()
         var result: Int32 = unsafe deflateInit2_(&stream, 6, Z_DEFLATED, rawValue, 8, Z_DEFAULT_STRATEGY, ZLIB_VERSION, Self.streamBytes)
         precondition(result == Z_OK, "out of memory: could not initialize zlib")
         defer { unsafe deflateEnd(&stream) }
@@ -34,7 +35,9 @@ package enum Deflate: Int32 {
         let end: Int = out.count + min(limit, .max / 2)
         while true {
             let rest: RawSpan = input._extracting(unchecked: position, count: input.byteCount - position)
-            let result: Int32 = unsafe Self.step(&stream, rest, room: min(64 << 10, end - out.count + 1), into: &out) { unsafe inflate($0, Z_NO_FLUSH) }
+            let result: Int32 = unsafe Self.step(&stream, rest, room: min(64 << 10, end - out.count + 1), into: &out) {
+                unsafe inflate($0, Z_NO_FLUSH)
+            }
             position = unsafe input.byteCount - Int(stream.avail_in)
             guard out.count <= end else { throw .tooLong }
             guard result != Z_OK else { continue }
@@ -44,7 +47,8 @@ package enum Deflate: Int32 {
         }
     }
 
-    private static func step(_ stream: inout z_stream, _ input: RawSpan, room: Int, into out: inout ByteBuffer, _ call: (z_streamp) -> Int32) -> Int32 {
+    private static func step(_ stream: inout z_stream, _ input: RawSpan, room: Int, into out: inout ByteBuffer, _ call: (z_streamp) -> Int32) -> Int32
+    {
         var result: Int32 = Z_OK
         unsafe input.withUnsafeBytes { source in
             unsafe stream.next_in = UnsafeMutablePointer(mutating: source.baseAddress?.assumingMemoryBound(to: UInt8.self))

@@ -68,7 +68,9 @@ extension HTTP1ClientRequest {
 }
 
 extension PooledHTTPClient {
-    package func askPeer(_ path: String = RemoteAnswer.membersPath, at url: TransportURL, timeout: Interval, _ done: @escaping (RemoteAnswer.Outcome) -> Void) {
+    package func askPeer(
+        _ path: String = RemoteAnswer.membersPath, at url: TransportURL, timeout: Interval, _ done: @escaping (RemoteAnswer.Outcome) -> Void
+    ) {
         send(HTTP1ClientRequest(ofPeer: path, timeout: timeout), to: [url]) { done(RemoteAnswer.of($0, from: url)) }
     }
 

@@ -59,7 +59,9 @@ extension AuthStore {
         switch access {
         case .unlimited: return
         case .limited(let user), .backup(let user):
-            if !users[user].grants.writable.contains(key, rangeEnd) || overlooks(.write, of: user, key, rangeEnd) { throw .refused(.permissionDenied) }
+            if !users[user].grants.writable.contains(key, rangeEnd) || overlooks(.write, of: user, key, rangeEnd) {
+                throw .refused(.permissionDenied)
+            }
         case .none(let reason): throw .refused(reason)
         }
     }

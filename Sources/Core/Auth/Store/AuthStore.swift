@@ -115,7 +115,9 @@ package struct AuthStore: Sendable {
     /// To be called after the user's roles, or a role's permissions, have changed.
     mutating func updatePermissions(ofUserAt position: Int) {
         let names = users[position].row.roles.map { Array($0.utf8) }
-        let own: [Authpb.Permission] = names.filter { largeRoles[$0] == nil }.compactMap { roles.position(of: $0) }.flatMap { roles[$0].keyPermission }
+        let own: [Authpb.Permission] = names.filter { largeRoles[$0] == nil }.compactMap { roles.position(of: $0) }.flatMap {
+            roles[$0].keyPermission
+        }
         users[position].isAdmin = names.contains(Self.rootName)
         users[position].grants = Grants(own, sharing: names.compactMap { largeRoles[$0] })
     }

@@ -81,7 +81,9 @@ package struct KeyIntervals: Sendable, Equatable {
             var reached: [UInt8] = key
             for part in [self] + shared {
                 if part.containsAlone(key.rawSpan, rangeEnd) { return true }
-                if let end = part.lastPosition(startingBy: key.rawSpan).flatMap({ part.intervals[$0].end }), reached.compare(end.rawSpan) < 0 { reached = end }
+                if let end = part.lastPosition(startingBy: key.rawSpan).flatMap({ part.intervals[$0].end }), reached.compare(end.rawSpan) < 0 {
+                    reached = end
+                }
             }
             guard reached != key else { return false }
             key = reached

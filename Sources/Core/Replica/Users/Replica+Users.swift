@@ -88,7 +88,9 @@ extension Replica {
         switch request.method {
         case .authEnable: try admitChange(Messages.AuthEnableRequest.self, field: .authEnable, request, batch)
         case .authDisable where state.demandsLogin:
-            throw .other("etcdserver: authentication cannot be disabled while ETCD_ROOT_PASSWORD is set; start the members without it first. A cluster that etcd-admin init has founded always needs a login")
+            throw .other(
+                "etcdserver: authentication cannot be disabled while ETCD_ROOT_PASSWORD is set; start the members without it first. A cluster that etcd-admin init has founded always needs a login"
+            )
         case .authDisable: try admitChange(Messages.AuthDisableRequest.self, field: .authDisable, request, batch)
         case .userAdd: try admitUserAdd(request, batch, into: &effects)
         case .userDelete: try admitChange(Messages.AuthUserDeleteRequest.self, field: .authUserDelete, request, batch)

@@ -35,7 +35,8 @@ package struct MemberSecurity {
             dialing = TLSCredentials(.client, connecting, purpose: "connections to members", logger: logger)
             if !connecting.files.isEmpty { try dialing.current() }
         } catch { throw StartError(error.description) }
-        dialer = .secure(dialing, application: nil).from(flags.featureGates[.setMemberLocalAddress] ? flags.ownPeerAddress : flags.credentials?.settings.source)
+        dialer = .secure(dialing, application: nil).from(
+            flags.featureGates[.setMemberLocalAddress] ? flags.ownPeerAddress : flags.credentials?.settings.source)
     }
 
     /// Puts the TLS flags of a changed configuration in force for new connections, and looks at the files now.

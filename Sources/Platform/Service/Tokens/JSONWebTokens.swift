@@ -82,7 +82,10 @@ package struct JSONWebTokens: Sendable {
 
     /// Base64 for URLs, without padding (RFC 7515 §2).
     private static func encode(_ bytes: [UInt8]) -> String {
-        String(decoding: Base64.text(bytes).utf8.filter { $0 != UInt8(ascii: "=") }.map { $0 == UInt8(ascii: "+") ? UInt8(ascii: "-") : $0 == UInt8(ascii: "/") ? UInt8(ascii: "_") : $0 }, as: UTF8.self)
+        String(
+            decoding: Base64.text(bytes).utf8.filter { $0 != UInt8(ascii: "=") }.map {
+                $0 == UInt8(ascii: "+") ? UInt8(ascii: "-") : $0 == UInt8(ascii: "/") ? UInt8(ascii: "_") : $0
+            }, as: UTF8.self)
     }
 
     // MARK: Accepting tokens

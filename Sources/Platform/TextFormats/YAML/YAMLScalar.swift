@@ -2,7 +2,8 @@
 enum YAMLScalar {
     /// Some readers ignore their case.
     private static let words: Set<String> = [
-        "y", "yes", "n", "no", "true", "false", "on", "off", "~", "null", "<<", ".nan", ".inf", "+.inf", "-.inf", "+inf", "-inf", "+infinity", "-infinity",
+        "y", "yes", "n", "no", "true", "false", "on", "off", "~", "null", "<<", ".nan", ".inf", "+.inf", "-.inf", "+inf", "-inf", "+infinity",
+        "-infinity",
     ]
 
     /// Without quotes it would be a number, a date, true, false or null.

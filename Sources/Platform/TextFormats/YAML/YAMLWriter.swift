@@ -97,6 +97,7 @@ import EtcdBase
     private static func isInvisible(_ scalar: Unicode.Scalar) -> Bool { !scalar.isASCII && !GoText.isPrintable(scalar) }
 
     private static func escape(_ scalar: Unicode.Scalar) -> String {
-        scalar == "\u{A0}" ? #"\_"# : (scalar.value < 0x100 ? #"\x"# : #"\u"#) + GoText.hex(UInt64(scalar.value), width: scalar.value < 0x100 ? 2 : 4).uppercased()
+        scalar == "\u{A0}"
+            ? #"\_"# : (scalar.value < 0x100 ? #"\x"# : #"\u"#) + GoText.hex(UInt64(scalar.value), width: scalar.value < 0x100 ? 2 : 4).uppercased()
     }
 }

@@ -33,7 +33,8 @@ struct YAMLValue {
     }
 
     private mutating func tree(_ entries: [(key: [UInt8], value: GoValue)], indent: Int) throws(GoFailure) -> ValueTree {
-        .object(try entries.map { entry throws(GoFailure) in .init(key: try counted(entry.key, indent: 0), try tree(entry.value, indent: indent + 2)) })
+        .object(
+            try entries.map { entry throws(GoFailure) in .init(key: try counted(entry.key, indent: 0), try tree(entry.value, indent: indent + 2)) })
     }
 
     private mutating func counted(_ text: [UInt8], indent: Int) throws(GoFailure) -> [UInt8] {

@@ -77,7 +77,9 @@ struct ManageWrite {
         if let host = path.names.first, HostAddress(host) == nil { throw MetadFailure(500, "mapping's first level key should be ip .") }
         guard case .object = value, let members = value.children else {
             guard path.names.count > 1 else { throw MetadFailure(500, "mapping data should be json object.") }
-            guard case .text(let link) = value, link.utf8.first == MetadataPath.slash else { throw MetadFailure(500, "mapping's value should be path .") }
+            guard case .text(let link) = value, link.utf8.first == MetadataPath.slash else {
+                throw MetadFailure(500, "mapping's value should be path .")
+            }
             guard !MetadataPath(link.utf8).isTooDeep else { throw .tooDeep }
             return
         }

@@ -16,9 +16,11 @@ extension MachineRestore {
         }
         let state: Sitepb.MemberState? = machine.peers.states(at: [restored.url])[restored.url]
         let rebuild: Rebuild? = .init(at: restored.url, machine.peers, known: machine.knownURLs)
-        let offered: StoredAmount? = rebuild?.offered ?? state.map {
-            StoredAmount(revision: $0.descent?.ancestors.first?.sharedRevision ?? $0.revision, keys: $0.descent == nil ? nil : $0.keys)
-        }
+        let offered: StoredAmount? =
+            rebuild?.offered
+            ?? state.map {
+                StoredAmount(revision: $0.descent?.ancestors.first?.sharedRevision ?? $0.revision, keys: $0.descent == nil ? nil : $0.keys)
+            }
         let isConfirmed: Bool = try rebuild?.approve(own: nil, admin) ?? false
         try offline { () throws(ToolError) in
             try RejoiningData(replacement, name: machine.name).finish(memberID: place.id, clusterID: restored.cluster.rawValue)

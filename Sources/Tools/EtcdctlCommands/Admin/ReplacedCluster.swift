@@ -17,7 +17,8 @@ struct ReplacedCluster {
     init(_ machine: Machine, _ directories: MemberDirectories, _ all: [PeerSurvey.Answer]) {
         let owner: (member: MemberID, cluster: ClusterID)? = directories.owner(ofLog: machine.name)
         (self.machine, self.owner) = (machine, owner)
-        running = RunningMembers(all.filter { one in owner.map { $0.cluster == one.cluster } ?? one.members.contains(where: machine.isOwn) }, machine.peers)
+        running = RunningMembers(
+            all.filter { one in owner.map { $0.cluster == one.cluster } ?? one.members.contains(where: machine.isOwn) }, machine.peers)
         members = directories.loggedMembers ?? running.answers.first?.members ?? []
         let state: Sitepb.MemberState? = machine.member.peerURLs.lazy.compactMap { [running] in running.states[$0] }.first
         own = state.map(StoredAmount.init) ?? StoredAmount(directory: machine.settings.dataDirectory)

@@ -48,7 +48,8 @@ enum ClusterCommandsV2 {
                 client.use([address])
                 context.limit(client)
                 let isHealthy = try health(client)
-                Terminal.print("member \(GoText.hex(member.id)) is \(isHealthy ? "healthy: got healthy" : "unhealthy: got unhealthy") result from \(url)\n")
+                Terminal.print(
+                    "member \(GoText.hex(member.id)) is \(isHealthy ? "healthy: got healthy" : "unhealthy: got unhealthy") result from \(url)\n")
                 return isHealthy
             } catch {
                 let reason = if case .unavailable(let reasons, _) = error { reasons.joined(separator: "; ") } else { error.description }
@@ -128,9 +129,12 @@ enum ClusterCommandsV2 {
             }
             if let named = members.first(where: { $0.name == id }) {
                 Terminal.error(
-                    "Found a member named \(named.name); if this is correct, please use its ID, eg:\n\tetcdctl member remove \(GoText.hex(named.id))\n")
+                    "Found a member named \(named.name); if this is correct, please use its ID, eg:\n\tetcdctl member remove \(GoText.hex(named.id))\n"
+                )
             }
-            guard members.contains(where: { GoText.hex($0.id) == id }) else { throw refusal("Couldn't find a member in the cluster with an ID of \(id).") }
+            guard members.contains(where: { GoText.hex($0.id) == id }) else {
+                throw refusal("Couldn't find a member in the cluster with an ID of \(id).")
+            }
             var request = KeysCall("DELETE", "/v2/members/" + id)
             request.isOnce = true
             _ = try plain("Received an error trying to remove member \(id): ") { () throws(KeysError) in

@@ -45,7 +45,7 @@ package enum ComparisonText {
     private static func operand(_ target: String, _ value: [UInt8], _ line: String) throws(ExitError) -> Comparison.Operand {
         func number() throws(ExitError) -> Int64 {
             let text = String(decoding: value, as: UTF8.self)
-            do throws(GoTextError) { return target == "lease" ? try HexIdentifiers.lease( text) : try GoText.int(text, radix: 10) } catch {
+            do throws(GoTextError) { return target == "lease" ? try HexIdentifiers.lease(text) : try GoText.int(text, radix: 10) } catch {
                 throw .input("invalid txn compare request: \(line)")
             }
         }

@@ -143,7 +143,8 @@ struct JoinCommand {
 
     private func confirmReplacement(_ admin: AdminContext) throws(ExitError) {
         let state: Sitepb.MemberState? = setup.present.flatMap { PeerSurvey(as: $0).states(at: [$0.settings.peerURL]).values.first }
-        let own: String = (state.flatMap(StoredAmount.init) ?? StoredAmount(directory: setup.directories.root))?.description ?? "data that cannot be read"
+        let own: String =
+            (state.flatMap(StoredAmount.init) ?? StoredAmount(directory: setup.directories.root))?.description ?? "data that cannot be read"
         let other: String = StoredAmount.ask(try admin.command.client()).map { " The inviting cluster has \($0.amount)" } ?? ""
         Terminal.error("This machine's member \(setup.present?.settings.name ?? name) has \(own).\(other)\n")
         try admin.confirm("Put this machine's data aside?", otherwise: "put this machine's data aside, and join")
@@ -162,7 +163,8 @@ struct JoinCommand {
                 if try client.memberList().members.contains(where: { $0.id == earlier.id }) { _ = try client.memberRemove(earlier.id) }
             }
         }
-        return try admin.patiently("add \(name)", whenDown: "Start or remove the members that `etcdctl doctor` reports as down") { client throws(ClientError) in
+        return try admin.patiently("add \(name)", whenDown: "Start or remove the members that `etcdctl doctor` reports as down") {
+            client throws(ClientError) in
             if let added = try client.memberList().members.first(where: { $0.peerURLs.contains(url) }) { return added.id }
             return try client.memberAdd([url], learner: true).member?.id ?? 0
         }

@@ -185,6 +185,7 @@ def test_each_function_gives_its_documented_result(confd):
         "{{$m := dict `b` 1 `a` 2}}{{keys $m}} {{values $m}} {{pluck `a` $m (dict) $m}} {{toJson (pluck `z` $m)}}": "[a b] [2 1] [2 2] null",
         "{{$l := list 1}}{{append $l 2}} {{$l}} {{append nil 3}}": "[1 2] [1] [3]",
         "{{filter `^b` (ls `/up`)}} {{filter `:1$` (gets `/up/*`)}}": "[b bb] [{/up/a z:1}]",
+        "{{toYaml (list `123e45678` `tRue`)}}": '- "123e45678"\n- "tRue"\n',
         "{{toYaml (dict `a` (list 1 (dict `b` `x` `c` (list))) `d` (dict `e` `true`))}}": 'a:\n- 1\n- b: x\n  c: []\nd:\n  e: "true"\n',
         "{{getenv `SET`}} {{getenv `EMPTY` `d`}} [{{getenv `NOT_SET_AT_ALL`}}]": "é d []",
         "{{hostname}}": socket.gethostname(),

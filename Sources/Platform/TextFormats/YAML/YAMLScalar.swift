@@ -6,14 +6,15 @@ enum YAMLScalar {
         "-infinity",
     ]
 
-    /// Without quotes it would be a number, a date, true, false or null.
-    static func hasAnotherType(_ text: String) -> Bool {
+    /// Without quotes it would be a number, a date, true, false or null. Only Go takes a number that overflows, such as the commit
+    /// `123e45678`, for text.
+    static func hasAnotherType(_ text: String, isOnlyForGo: Bool) -> Bool {
         guard let first = text.utf8.first, text.utf8.count > 9 || !words.contains(text.lowercased()) else { return true }
         guard isDigit(first) || "+-.".utf8.contains(first) else { return false }
         let bytes = text.utf8.filter { $0 != UInt8(ascii: "_") }
         let number = String(decoding: bytes, as: UTF8.self)
         if (try? GoText.int(number)) != nil || (try? GoText.uint(number)) != nil { return true }
-        if bytes.allSatisfy({ isDigit($0) || "+-.eE".utf8.contains($0) }), Double(number) != nil { return true }
+        if bytes.allSatisfy({ isDigit($0) || "+-.eE".utf8.contains($0) }), let float = Double(number), float.isFinite || !isOnlyForGo { return true }
         return isSexagesimal(bytes[...]) || isDate(bytes[...])
     }
 

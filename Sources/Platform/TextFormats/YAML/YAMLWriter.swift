@@ -12,10 +12,12 @@ import EtcdBase
     /// An estimate, because libyaml holds its output back.
     private var bytesLeft: Int
     private var hasInvisibleCharacters: Bool = false
+    private var isOnlyForGo: Bool = true
 
     /// Each line has its end. No further member or element begins after `bytesMax`. `folds`: long lines are broken at spaces.
-    package static func text(of value: ValueTree, folds: Bool = true, bytesMax: Int = .max) -> [UInt8] {
+    package static func text(of value: ValueTree, folds: Bool = true, isOnlyForGo: Bool = true, bytesMax: Int = .max) -> [UInt8] {
         var writer: YAMLWriter = .init(folds: folds, bytesMax: bytesMax)
+        writer.isOnlyForGo = isOnlyForGo
         unsafe writer.emit { unsafe yaml_stream_start_event_initialize($0, YAML_UTF8_ENCODING) }
         unsafe writer.emit { unsafe yaml_document_start_event_initialize($0, nil, nil, nil, 1) }
         writer.write(value, indent: 0)
@@ -80,7 +82,7 @@ import EtcdBase
         if isTooLong { unsafe emitter.pointee.best_width = .max }
         let isPartlyInvisible: Bool = bytes.contains { $0 >= 0x80 } && text.unicodeScalars.contains(where: Self.isInvisible)
         hasInvisibleCharacters = hasInvisibleCharacters || isPartlyInvisible
-        let needsQuotes: Bool = isPartlyInvisible || (lineCount > 0 ? isTooLong : YAMLScalar.hasAnotherType(text))
+        let needsQuotes: Bool = isPartlyInvisible || (lineCount > 0 ? isTooLong : YAMLScalar.hasAnotherType(text, isOnlyForGo: isOnlyForGo))
         if !needsQuotes { bytesLeft -= lineCount * indent }
         write(scalar: bytes, needsQuotes ? YAML_DOUBLE_QUOTED_SCALAR_STYLE : lineCount > 0 ? YAML_LITERAL_SCALAR_STYLE : YAML_PLAIN_SCALAR_STYLE)
     }

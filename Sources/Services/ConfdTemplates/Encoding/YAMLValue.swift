@@ -10,7 +10,7 @@ struct YAMLValue {
 
     static func text(_ value: GoValue) throws(GoFailure) -> [UInt8] {
         var measured: YAMLValue = .init()
-        let text: [UInt8] = YAMLWriter.text(of: try measured.tree(value, indent: 0), folds: false)
+        let text: [UInt8] = YAMLWriter.text(of: try measured.tree(value, indent: 0), folds: false, isOnlyForGo: false)
         try TemplateLimits.checkText(bytes: text.count)
         return text
     }

@@ -209,4 +209,6 @@ def test_members_follow_a_limit_that_is_lowered_while_a_follower_is_stopped():
         for number in range(300):
             leader.put(b"%d" % (number % 10), bytes(10**6))
         stopped.resume()
+        # A write at the follower may time out while it catches up.
+        cluster.same_hash()
         cluster.check_serving()

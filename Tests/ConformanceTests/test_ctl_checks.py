@@ -52,8 +52,10 @@ def plain_check(pair, line):
     """A line without its figures. The result of a criterion depends on the machine."""
     line = line.replace(f"/{pair[1]}/", "<prefix>")
     line = re.sub(MEASURE + r"[^\d]*[\d.]+", r"<verdict>: \2", line)
-    # The member may return more memory during the check than the check takes.
-    return re.sub(r"(revision|used :) -?[\d.]+", r"\1 <n>", line)
+    if pair[1] == "official":
+        # It prints a negative figure if the member returns more memory during the check than the check takes.
+        line = line.replace("used : -", "used : ")
+    return re.sub(r"(revision|used :) [\d.]+", r"\1 <n>", line)
 
 
 def test_check_perf_to_its_end(both):

@@ -86,7 +86,7 @@ let modules: [(tier: Tier, optimization: Optimization, name: String, dependencie
     (.platform, .size, "TOML", ["EtcdBase"]),
     (.platform, .size, "GoRegexp", ["EtcdBase", "CRE2"]),
     (.platform, .size, "GoTemplate", ["EtcdBase", "TextFormats"]),
-    (.platform, .none, "OpenPGP", ["EtcdBase", "CEtcdOpenSSL"]),
+    (.platform, .none, "OpenPGP", ["EtcdBase", "EtcdSystem", "CEtcdOpenSSL"]),
     (.platform, .none, "Archives", ["EtcdBase", "EtcdSystem", "CEtcdOpenSSL", "CEtcdSystem", "CZstd"]),
     (.platform, .size, "Kubernetes", ["EtcdBase", "EtcdWire", "TextFormats"]),
     (.platform, .size, "Exports", ["EtcdBase", "TextFormats", "CommandLine"]),
@@ -127,7 +127,7 @@ let modules: [(tier: Tier, optimization: Optimization, name: String, dependencie
         .logic, .none, "MemberData",
         [
             "EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "StoreV2", "Membership", "Histories", "StateMachine", "Safeguards", "Replica",
-            "EtcdSystem", "EtcdHTTP", "TextFormats", "CommandLine", "Service", "MemberFlags", "DataFiles", "Peer", "Joining", "CEtcdSystem",
+            "EtcdSystem", "TextFormats", "CommandLine", "Service", "MemberFlags", "DataFiles", "Peer", "Joining", "CEtcdSystem",
         ]
     ),
     (

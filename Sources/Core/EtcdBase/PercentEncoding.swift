@@ -34,7 +34,7 @@ package enum PercentEncoding {
         while position < bytes.count {
             var byte: UInt8 = bytes[position]
             if byte == UInt8(ascii: "%") {
-                if position + 2 < bytes.count, let high = digit(bytes[position + 1]), let low = digit(bytes[position + 2]) {
+                if position + 2 < bytes.count, let high = Hex.value(ofDigit: bytes[position + 1]), let low = Hex.value(ofDigit: bytes[position + 2]) {
                     byte = high << 4 | low
                     position += 2
                 } else {
@@ -49,15 +49,6 @@ package enum PercentEncoding {
         }
         bytes.removeLast(bytes.count - count)
         return (bytes, fault)
-    }
-
-    private static func digit(_ byte: UInt8) -> UInt8? {
-        switch byte {
-        case UInt8(ascii: "0")...UInt8(ascii: "9"): byte - UInt8(ascii: "0")
-        case UInt8(ascii: "a")...UInt8(ascii: "f"): byte - UInt8(ascii: "a") + 10
-        case UInt8(ascii: "A")...UInt8(ascii: "F"): byte - UInt8(ascii: "A") + 10
-        default: nil
-        }
     }
 
     /// Encodes all but ASCII letters, digits and the characters of `kept`.

@@ -1,3 +1,5 @@
+import EtcdBase
+
 /// Why a text is not the JSON form of a message. `at` counts bytes from the start of the text.
 package enum JSONError: Error, Equatable, Sendable {
     /// The text ends too early. Also the error for an empty one.
@@ -37,7 +39,7 @@ extension JSONError: CustomStringConvertible {
         case 0x0D: #"'\r'"#
         case 0x09: #"'\t'"#
         case 0x20..<0x7F: "'\(Character(UnicodeScalar(byte)))'"
-        default: "'\\x" + (byte < 16 ? "0" : "") + String(byte, radix: 16) + "'"
+        default: "'\\x" + Hex.text([byte]) + "'"
         }
     }
 }

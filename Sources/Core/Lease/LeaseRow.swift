@@ -18,7 +18,7 @@ package struct LeaseRow: Equatable, Sendable {
     }
 
     package init(key: RawSpan, value: RawSpan) throws(LeaseError) {
-        let hex = key.array.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
+        let hex = Hex.text(key.array)
         guard key.byteCount == 8 else { throw .damagedRow(key: hex, reason: "a lease's key has 8 bytes, not \(key.byteCount)") }
         let message: Leasepb.Lease
         do { message = try Leasepb.Lease(decoding: value) } catch {

@@ -1,5 +1,4 @@
 import CommandLine
-import EtcdBase
 import TextFormats
 
 /// Reads JSON piece by piece and counts its lines. Decides what an edit by hand may leave: comments, a comma before a closing bracket, no comma

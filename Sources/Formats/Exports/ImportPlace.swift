@@ -1,5 +1,4 @@
 import CommandLine
-import EtcdBase
 import TextFormats
 
 /// Where the keys of a file go. Decides what `--source-prefix` and `--prefix` mean with and without their last slash, and whether the file says

@@ -1,5 +1,5 @@
 import CEtcdOpenSSL
-import EtcdBase
+import EtcdSystem
 
 /// The symmetric ciphers, by their numbers in RFC 4880 §9.2. A session key must have `keyBytes` bytes.
 enum PGPCipher: UInt8 {
@@ -104,17 +104,11 @@ enum PGPDigest: UInt8 {
     case sha512 = 10
 
     func hash(_ bytes: [UInt8]) -> [UInt8] {
-        let name =
-            switch self {
-            case .sha1: "SHA1"
-            case .sha256: "SHA256"
-            case .sha384: "SHA384"
-            case .sha512: "SHA512"
-            }
-        var digest = [UInt8](repeating: 0, count: Int(EVP_MAX_MD_SIZE))
-        var count = 0
-        let isDone = unsafe EVP_Q_digest(nil, name, nil, bytes, bytes.count, &digest, &count) == 1
-        precondition(isDone, "OpenSSL has no \(name)")
-        return Array(digest.prefix(count))
+        switch self {
+        case .sha1: Crypto.digest("SHA1", bytes)
+        case .sha256: Crypto.digest("SHA256", bytes)
+        case .sha384: Crypto.digest("SHA384", bytes)
+        case .sha512: Crypto.digest("SHA512", bytes)
+        }
     }
 }

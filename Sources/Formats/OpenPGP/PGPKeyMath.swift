@@ -23,18 +23,17 @@ enum PGPKeyMath {
 
     /// With the padding of PKCS #1 v1.5, which is OpenSSL's default.
     static func decryptRSA(_ ciphertext: [UInt8], key der: [UInt8]) -> [UInt8]? {
-        unsafe withContext(of: copenssl_decode_private_key(der, der.count)) { context, output, count in
-            unsafe EVP_PKEY_decrypt_init(context) == 1 && EVP_PKEY_decrypt(context, &output, &count, ciphertext, ciphertext.count) == 1
+        let key: OpaquePointer? = unsafe copenssl_decode_private_key(der, der.count)
+        defer {
+            unsafe EVP_PKEY_free(key)
+            ERR_clear_error()
         }
-    }
-
-    static func x25519(scalar: [UInt8], point: [UInt8]) -> [UInt8]? {
-        let peer = unsafe EVP_PKEY_new_raw_public_key(EVP_PKEY_X25519, nil, point, point.count)
-        defer { unsafe EVP_PKEY_free(peer) }
-        return unsafe withContext(of: EVP_PKEY_new_raw_private_key(EVP_PKEY_X25519, nil, scalar, scalar.count)) { context, output, count in
-            unsafe peer != nil && EVP_PKEY_derive_init(context) == 1 && EVP_PKEY_derive_set_peer(context, peer) == 1
-                && EVP_PKEY_derive(context, &output, &count) == 1
-        }
+        guard unsafe key != nil, let context = unsafe EVP_PKEY_CTX_new(key, nil) else { return nil }
+        defer { unsafe EVP_PKEY_CTX_free(context) }
+        var count: Int = unsafe Int(EVP_PKEY_get_size(key))
+        var output: [UInt8] = [UInt8](repeating: 0, count: count)
+        let isDone: Bool = unsafe EVP_PKEY_decrypt_init(context) == 1 && EVP_PKEY_decrypt(context, &output, &count, ciphertext, ciphertext.count) == 1
+        return isDone ? Array(output.prefix(count)) : nil
     }
 
     /// The message is second / first^exponent modulo the prime, with the same padding as for RSA.
@@ -46,19 +45,6 @@ enum PGPKeyMath {
         }
         guard let padded, padded.first == 2, let separator = padded.firstIndex(of: 0) else { return nil }
         return Array(padded[(separator + 1)...])
-    }
-
-    /// Frees the key. The operation gets room for its output, and sets the count to what it has used.
-    private static func withContext(of key: OpaquePointer?, _ operation: (OpaquePointer, inout [UInt8], inout Int) -> Bool) -> [UInt8]? {
-        defer {
-            unsafe EVP_PKEY_free(key)
-            ERR_clear_error()
-        }
-        guard unsafe key != nil, let context = unsafe EVP_PKEY_CTX_new(key, nil) else { return nil }
-        defer { unsafe EVP_PKEY_CTX_free(context) }
-        var count = unsafe Int(EVP_PKEY_get_size(key))
-        var output = [UInt8](repeating: 0, count: count)
-        return unsafe operation(context, &output, &count) ? Array(output.prefix(count)) : nil
     }
 
     private static func calculate(

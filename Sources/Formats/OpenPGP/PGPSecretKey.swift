@@ -1,3 +1,5 @@
+import EtcdSystem
+
 /// A key or subkey of version 4 that can decrypt (RFC 4880 §5.5). Its signatures and its expiry date do not matter for that.
 struct PGPSecretKey: Sendable {
     enum Secret: Sendable {
@@ -80,7 +82,7 @@ struct PGPSecretKey: Sendable {
         case .rsa(let key): return PGPKeyMath.decryptRSA(first, key: key)
         case .elgamal(let prime, let exponent): return PGPKeyMath.decryptElGamal(first, try fields.integer(), prime: prime, exponent: exponent)
         case .curve25519(let scalar, let digest, let wrap, let context):
-            guard first.first == 0x40, let shared = PGPKeyMath.x25519(scalar: scalar, point: Array(first.dropFirst())) else { return nil }
+            guard first.first == 0x40, let shared = Crypto.x25519(scalar, Array(first.dropFirst())) else { return nil }
             let key = digest.hash([0, 0, 0, 1] + shared + context).prefix(wrap.keyBytes)
             guard let padded = wrap.unwrap(try fields.counted(), key: Array(key)), let padding = padded.last else { return nil }
             return padded.dropLast(Int(padding))

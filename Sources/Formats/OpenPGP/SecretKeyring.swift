@@ -118,7 +118,7 @@ package final class SecretKeyring: Sendable {
     }
 
     /// As `gpg --list-keys --keyid-format long` shows it.
-    private static func text(of id: [UInt8]) -> String { id.map { ($0 < 16 ? "0" : "") + String($0, radix: 16, uppercase: true) }.joined() }
+    private static func text(of id: [UInt8]) -> String { Hex.text(id).uppercased() }
 
     private static func expanded(_ packed: ArraySlice<UInt8>, _ container: Deflate) throws(OpenPGPError) -> [UInt8] {
         let (input, bytesMax): ([UInt8], Int) = (Array(packed), 16 << 20)

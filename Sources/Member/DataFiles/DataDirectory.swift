@@ -1,7 +1,6 @@
 import EtcdBase
 import EtcdSystem
 import EtcdWire
-import Storage
 
 /// A member's data directory: checked, created where missing, and locked for as long as this value lives.
 ///
@@ -155,10 +154,7 @@ package struct DataDirectory: Sendable {
             return number
         }
         let number = Entropy.number()
-        let digits = String(number, radix: 16)
-        try inDirectory { () throws(FileError) in
-            try Files.replace(path, with: Bytes(String(repeating: "0", count: 16 - digits.utf8.count) + digits + "\n"))
-        }
+        try inDirectory { () throws(FileError) in try Files.replace(path, with: Bytes(Hex.text(number, width: 16) + "\n")) }
         return number
     }
 

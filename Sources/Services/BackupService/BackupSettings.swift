@@ -90,7 +90,7 @@ struct BackupSettings: Sendable {
             hours: min(count("keep-hourly"), 1 << 32), days: min(count("keep-daily"), 1 << 32), weeks: min(count("keep-weekly"), 1 << 32))
         workDirectory = storage.workDirectory
         listenURLs = []
-        for text in flags.list("listen-urls").map(\.trimmed) {
+        for text in flags.list("listen-urls").map(\.withoutOuterWhitespace) {
             do throws(TransportURLError) { listenURLs.append(try TransportURL(text)) } catch { throw Self.mistake("listen-urls", text, "\(error)") }
         }
         if let url = listenURLs.first(where: \.isTLS) { throw Self.mistake("listen-urls", url.text, "metrics are served without TLS; use http") }
@@ -121,7 +121,7 @@ struct BackupSettings: Sendable {
     /// Somebody may give the private key by mistake, so no message repeats the value.
     private static func recipients(_ values: [String]) throws(UsageError) -> [AgeRecipient] {
         var recipients: [AgeRecipient] = []
-        for value in values.map(\.trimmed) where !value.isEmpty {
+        for value in values.map(\.withoutOuterWhitespace) where !value.isEmpty {
             let isKey = Files.stamp(value) == nil && (["age1", "ssh-"].contains { value.lowercased().hasPrefix($0) } || value.contains("AGE-"))
             do {
                 let text = isKey ? Array(value.utf8) : try Files.read(value, bytesMax: 1 << 20).array
@@ -134,7 +134,7 @@ struct BackupSettings: Sendable {
     }
 
     private static func client(_ flags: CommandFlags) throws(UsageError) -> ClientConfiguration {
-        var endpoints = flags.list("endpoints").map(\.trimmed).filter { !$0.isEmpty }
+        var endpoints = flags.list("endpoints").map(\.withoutOuterWhitespace).filter { !$0.isEmpty }
         let hasFiles: Bool = ["cacert", "cert", "key"].contains { !flags.text($0).isEmpty }
         let local: LocalLogin? = hasFiles ? nil : LocalLogin(endpoints: flags.isSet("endpoints") ? endpoints : [])
         if let local, !flags.isSet("endpoints") { endpoints = local.endpoints }

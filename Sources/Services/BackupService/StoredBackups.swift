@@ -81,7 +81,7 @@ enum StoredBackups {
         if case .folder(let folder) = settings.place, backup(at: file) != nil, Files.stamp(Files.directory(of: file)) == Files.stamp(folder) {
             throw BackupFailure(.storage, "\(file) is the place of a backup; select the backup with --at, and give another file for the copy")
         }
-        let text = flags.text("at").trimmed
+        let text = flags.text("at").withoutOuterWhitespace
         guard text.isEmpty else { return (["latest", "newest"].contains(text.lowercased()) ? "" : backup(at: text) ?? text, []) }
         if let name = backup(at: file) { return (name, []) }
         if flags.isSet("at") { return ("", ["--at is empty, so this is the newest state"]) }

@@ -78,7 +78,7 @@ final class Registry {
             guard found.count < keysMax else { return done(.failure(.full("there are too many tokens; try again when some have expired"))) }
             let grant = Etcdserverpb.LeaseGrantRequest.with { $0.ttl = max(1, lifetime.nanoseconds / 1_000_000_000) }
             ask(.leaseGrant, grant, done) { [self] (lease: Etcdserverpb.LeaseGrantResponse) in
-                let token = Entropy.bytes(16).map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
+                let token = Hex.text(Entropy.bytes(16))
                 let put = Etcdserverpb.PutRequest.with {
                     $0.key = Array(Self.sizeKey(token).utf8)
                     $0.value = Array(String(size).utf8)

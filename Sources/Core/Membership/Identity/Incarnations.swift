@@ -57,10 +57,7 @@ package struct Incarnations: Sendable, Equatable {
     /// Removes the number of a removed member, whose id is never used again. Returns false if there was none.
     package mutating func forget(_ id: MemberID) -> Bool { numbers.removeValue(forKey: id) != nil }
 
-    package static func hex16(_ number: UInt64) -> String {
-        let digits = String(number, radix: 16)
-        return String(repeating: "0", count: 16 - digits.count) + digits
-    }
+    package static func hex16(_ number: UInt64) -> String { Hex.text(number, width: 16) }
 
     /// Reads `hex16`; nil for anything else.
     package static func number(_ text: some StringProtocol) -> UInt64? {

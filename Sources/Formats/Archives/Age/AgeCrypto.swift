@@ -1,5 +1,6 @@
 import CEtcdOpenSSL
 import EtcdBase
+import EtcdSystem
 
 /// The primitives of `age`, from OpenSSL. All keys have 32 bytes.
 enum AgeCrypto {
@@ -7,34 +8,9 @@ enum AgeCrypto {
     static let tagBytes = 16
     static let basePoint = [9] + [UInt8](repeating: 0, count: 31)
 
-    /// RFC 7748. Nil for a point of low order, whose product is zero and so no secret.
-    static func x25519(_ scalar: [UInt8], _ point: [UInt8]) -> [UInt8]? {
-        let own = unsafe EVP_PKEY_new_raw_private_key(EVP_PKEY_X25519, nil, scalar, scalar.count)
-        let peer = unsafe EVP_PKEY_new_raw_public_key(EVP_PKEY_X25519, nil, point, point.count)
-        let context = unsafe EVP_PKEY_CTX_new(own, nil)
-        defer {
-            unsafe EVP_PKEY_CTX_free(context)
-            unsafe EVP_PKEY_free(peer)
-            unsafe EVP_PKEY_free(own)
-            ERR_clear_error()
-        }
-        var (product, count) = ([UInt8](repeating: 0, count: keyBytes), keyBytes)
-        guard unsafe context != nil, unsafe peer != nil, unsafe EVP_PKEY_derive_init(context) == 1,
-            unsafe EVP_PKEY_derive_set_peer(context, peer) == 1, unsafe EVP_PKEY_derive(context, &product, &count) == 1
-        else { return nil }
-        return product
-    }
-
-    static func hmac(key: [UInt8], _ message: [UInt8]) -> [UInt8] {
-        var mac = [UInt8](repeating: 0, count: keyBytes)
-        let result = unsafe HMAC(EVP_sha256(), key, Int32(key.count), message, message.count, &mac, nil)
-        precondition(unsafe result != nil, "OpenSSL has no HMAC-SHA-256")
-        return mac
-    }
-
     /// HKDF-SHA-256 (RFC 5869) for one block of output.
     static func derive(_ secret: [UInt8], salt: [UInt8], label: String) -> [UInt8] {
-        hmac(key: hmac(key: salt.isEmpty ? [UInt8](repeating: 0, count: keyBytes) : salt, secret), Array(label.utf8) + [1])
+        Crypto.hmac(key: Crypto.hmac(key: salt.isEmpty ? [UInt8](repeating: 0, count: keyBytes) : salt, secret), Array(label.utf8) + [1])
     }
 
     /// In a time that does not depend on the contents.

@@ -1,4 +1,5 @@
 import EtcdBase
+import EtcdSystem
 
 /// The text with which a file of `age` begins (c2sp.org/age, "Header"): the file's key, wrapped for each recipient, and a MAC of all that.
 struct AgeHeader {
@@ -130,6 +131,6 @@ struct AgeHeader {
     private static func base64(_ bytes: [UInt8]) -> String { String(Base64.text(bytes).prefix { $0 != "=" }) }
 
     private static func mac(_ text: [UInt8], _ fileKey: [UInt8]) -> [UInt8] {
-        AgeCrypto.hmac(key: AgeCrypto.derive(fileKey, salt: [], label: "header"), text)
+        Crypto.hmac(key: AgeCrypto.derive(fileKey, salt: [], label: "header"), text)
     }
 }

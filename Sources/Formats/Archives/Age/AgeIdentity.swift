@@ -12,7 +12,7 @@ package struct AgeIdentity: Sendable, CustomStringConvertible {
     /// A new key. Nil if OpenSSL fails.
     package static func random() -> AgeIdentity? {
         let scalar: [UInt8] = Entropy.bytes(AgeCrypto.keyBytes)
-        return AgeCrypto.x25519(scalar, AgeCrypto.basePoint).map { AgeIdentity(scalar: scalar, recipient: AgeRecipient(point: $0)) }
+        return Crypto.x25519(scalar, AgeCrypto.basePoint).map { AgeIdentity(scalar: scalar, recipient: AgeRecipient(point: $0)) }
     }
 
     /// The keys in a file of age-keygen, which may be a pipe; `-` is standard input. Never none.
@@ -51,13 +51,13 @@ package struct AgeIdentity: Sendable, CustomStringConvertible {
                 "\(word.place) has no private key of age; specify a file from age-keygen, with a line that begins with AGE-SECRET-KEY-")
         }
         guard let scalar = Bech32.decode(word.bytes, prefix: AgeKeyText.privatePrefix), scalar.count == AgeCrypto.keyBytes,
-            let point = AgeCrypto.x25519(scalar, AgeCrypto.basePoint)
+            let point = Crypto.x25519(scalar, AgeCrypto.basePoint)
         else { throw ArchiveError("\(word.place): the private key is not valid: a character is wrong or missing. Copy it again") }
         return AgeIdentity(scalar: scalar, recipient: AgeRecipient(point: point))
     }
 
     /// The key of a file; nil if the stanza is for another identity.
     func unwrap(_ stanza: AgeHeader.Stanza) -> [UInt8]? {
-        AgeCrypto.x25519(scalar, stanza.share).flatMap { AgeCrypto.open(stanza.body, key: recipient.wrappingKey($0, share: stanza.share)) }
+        Crypto.x25519(scalar, stanza.share).flatMap { AgeCrypto.open(stanza.body, key: recipient.wrappingKey($0, share: stanza.share)) }
     }
 }

@@ -34,7 +34,7 @@ package struct AgeRecipient: Hashable, Sendable, CustomStringConvertible {
             throw ArchiveError("\(word.place) has no public key of age; give one that begins with age1, from age-keygen")
         }
         guard let point = Bech32.decode(word.bytes, prefix: "age"), point.count == AgeCrypto.keyBytes,
-            AgeCrypto.x25519(AgeCrypto.basePoint, point) != nil
+            Crypto.x25519(AgeCrypto.basePoint, point) != nil
         else {
             let shown = String(decoding: word.bytes.prefix(16), as: UTF8.self) + (word.bytes.count > 16 ? "…" : "")
             throw ArchiveError("\(word.place): \(shown) is not a valid public key: a character is wrong or missing. Copy it again")
@@ -45,7 +45,7 @@ package struct AgeRecipient: Hashable, Sendable, CustomStringConvertible {
     /// The stanza from which this recipient's identity gets the key of a file.
     func wrap(_ fileKey: [UInt8]) -> AgeHeader.Stanza {
         let ephemeral = Entropy.bytes(AgeCrypto.keyBytes)
-        guard let share = AgeCrypto.x25519(ephemeral, AgeCrypto.basePoint), let secret = AgeCrypto.x25519(ephemeral, point) else {
+        guard let share = Crypto.x25519(ephemeral, AgeCrypto.basePoint), let secret = Crypto.x25519(ephemeral, point) else {
             preconditionFailure("a recipient is checked when it is made")
         }
         return AgeHeader.Stanza(share: share, body: AgeCrypto.seal(fileKey, key: wrappingKey(secret, share: share)))

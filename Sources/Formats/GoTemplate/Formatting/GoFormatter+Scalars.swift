@@ -1,3 +1,4 @@
+import EtcdBase
 import TextFormats
 
 /// Each function returns false, and prints nothing, if the verb does not suit the type.

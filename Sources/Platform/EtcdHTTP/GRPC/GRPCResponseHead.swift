@@ -31,8 +31,8 @@ struct GRPCResponseHead {
         guard bytes <= bytesMax else { return false }
         // Every answer has the first three, so no text is made of them.
         switch name.byteCount {
-        case 7 where name.equals(":status"): httpStatus = GRPCResponseHead.number(value) ?? 0
-        case 11 where name.equals("grpc-status"): grpcStatus = GRPCResponseHead.number(value) ?? GRPCCode.unknown
+        case 7 where name.equals(":status"): httpStatus = value.decimal(digitsMax: 9) ?? 0
+        case 11 where name.equals("grpc-status"): grpcStatus = value.decimal(digitsMax: 9) ?? GRPCCode.unknown
         case 12 where name.equals("content-type"):
             hasGRPCContent = value.byteCount >= 16 && value._extracting(unchecked: 0, count: 16).equals("application/grpc")
             if !hasGRPCContent { contentType = GRPCResponseHead.text(value) }
@@ -40,18 +40,6 @@ struct GRPCResponseHead {
         default: if !GRPCMetadata.isReserved(name) { metadata.append(GRPCResponseHead.text(name), GRPCResponseHead.text(value)) }
         }
         return true
-    }
-
-    /// Up to nine digits; nil for anything else.
-    private static func number(_ digits: RawSpan) -> Int? {
-        guard (1...9).contains(digits.byteCount) else { return nil }
-        var number = 0
-        for position in 0..<digits.byteCount {
-            let digit = digits.byte(at: position) &- UInt8(ascii: "0")
-            guard digit <= 9 else { return nil }
-            number = number * 10 + Int(digit)
-        }
-        return number
     }
 
     private static func text(_ bytes: RawSpan) -> String { unsafe bytes.withUnsafeBytes { unsafe String(decoding: $0, as: UTF8.self) } }

@@ -61,9 +61,9 @@ struct ChunkedDecoder {
         guard overhead <= ChunkedDecoder.overheadMax else { return false }
         switch state {
         case .size(let digits, let value):
-            if let digit = ChunkedDecoder.hexDigit(byte) {
+            if let digit = Hex.value(ofDigit: byte) {
                 guard digits < 15 else { return false }
-                state = .size(digits: digits + 1, value: value << 4 | digit)
+                state = .size(digits: digits + 1, value: value << 4 | Int(digit))
                 return true
             }
             guard digits > 0 else { return false }
@@ -99,14 +99,5 @@ struct ChunkedDecoder {
         default: return false
         }
         return true
-    }
-
-    private static func hexDigit(_ byte: UInt8) -> Int? {
-        switch byte {
-        case UInt8(ascii: "0")...UInt8(ascii: "9"): Int(byte - UInt8(ascii: "0"))
-        case UInt8(ascii: "a")...UInt8(ascii: "f"): Int(byte - UInt8(ascii: "a")) + 10
-        case UInt8(ascii: "A")...UInt8(ascii: "F"): Int(byte - UInt8(ascii: "A")) + 10
-        default: nil
-        }
     }
 }

@@ -148,7 +148,7 @@ struct HTTP1Parser {
     private mutating func note(_ name: String, _ value: RawSpan) throws(Failure) {
         switch name {
         case "content-length":
-            guard let length = HTTP1Parser.number(value) else { throw HTTP1Parser.bad("malformed Content-Length") }
+            guard let length = value.decimal(digitsMax: 18) else { throw HTTP1Parser.bad("malformed Content-Length") }
             guard contentLength == nil || contentLength == length else { throw HTTP1Parser.bad("contradicting Content-Length") }
             contentLength = length
         case "transfer-encoding": transferEncoding = (transferEncoding.map { $0 + "," } ?? "") + text(value)
@@ -164,17 +164,6 @@ struct HTTP1Parser {
     }
 
     private func text(_ value: RawSpan) -> String { String(decoding: value.array, as: UTF8.self).lowercased() }
-
-    private static func number(_ value: RawSpan) -> Int? {
-        guard value.byteCount > 0, value.byteCount <= 18 else { return nil }
-        var number = 0
-        for index in 0..<value.byteCount {
-            let digit = value.byte(at: index) &- UInt8(ascii: "0")
-            guard digit <= 9 else { return nil }
-            number = number * 10 + Int(digit)
-        }
-        return number
-    }
 
     private mutating func concluded() throws(Failure) -> Result {
         guard hosts == 1 || (hosts == 0 && result.isVersion10) else {

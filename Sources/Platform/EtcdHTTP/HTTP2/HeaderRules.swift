@@ -56,13 +56,7 @@ struct HeaderRules {
     private mutating func noteLength(_ value: RawSpan) {
         hasOtherFields = true
         // A client can repeat a long value with one byte each time: it must not be read again.
-        guard contentLength == nil, (1...18).contains(value.byteCount) else { return isMalformed = true }
-        var length = 0
-        for index in 0..<value.byteCount {
-            let digit = value.byte(at: index) &- UInt8(ascii: "0")
-            guard digit <= 9 else { return isMalformed = true }
-            length = length * 10 + Int(digit)
-        }
+        guard contentLength == nil, let length = value.decimal(digitsMax: 18) else { return isMalformed = true }
         contentLength = length
     }
 

@@ -15,7 +15,7 @@ struct WebSocketHandshake {
         guard head.text(of: "sec-websocket-version") == "13", let key = head.text(of: "sec-websocket-key"),
             Base64.decode(Array(key.utf8))?.count == 16
         else { return nil }
-        let accept = Base64.text(SHA1.digest(Array((key + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11").utf8)))
+        let accept = Base64.text(Crypto.digest("SHA1", Array((key + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11").utf8)))
         var lines = ["HTTP/1.1 101 Switching Protocols", "Upgrade: websocket", "Connection: Upgrade", "Sec-WebSocket-Accept: \(accept)"]
         // A browser that has offered protocols closes the connection unless one of them is chosen.
         if head.text(of: "sec-websocket-protocol")?.hasPrefix("Bearer") == true { lines.append("Sec-WebSocket-Protocol: Bearer") }

@@ -1,5 +1,4 @@
 import CEtcdOpenSSL
-import EtcdBase
 import EtcdSystem
 
 /// Signs the certificates of a cluster's members and clients. The keys that it makes are encrypted if there is a `KeyPassphrase`.
@@ -20,11 +19,6 @@ package struct CertificateAuthority {
     static let days: Int32 = 3650
     /// A certificate that ends sooner is replaced.
     package static let renewalDays: Int64 = 30
-
-    init(certificate: OpenSSLObject, key: OpenSSLObject) {
-        self.certificate = certificate
-        self.key = key
-    }
 
     /// The authority in these files, or a new one if there are none.
     package static func use(_ identity: TLSSettings.Identity, backdatedSeconds: Int = 0) throws(TLSError) -> (CertificateAuthority, isNew: Bool) {

@@ -1,4 +1,3 @@
-import CEtcdSystem
 import EtcdBase
 import EtcdSystem
 
@@ -69,10 +68,8 @@ package struct ResolverConfiguration: Equatable, Sendable {
 
     /// As the system has it at this moment. The file is short, and read for each lookup.
     static var current: ResolverConfiguration {
-        var hostName = [CChar](repeating: 0, count: 256)
-        unsafe _ = gethostname(&hostName, 255)
-        return ResolverConfiguration(
-            (try? Files.readStream("/etc/resolv.conf")) ?? [], hostName: String(terminated: hostName),
+        ResolverConfiguration(
+            (try? Files.readStream("/etc/resolv.conf")) ?? [], hostName: machineName(),
             localDomain: environmentVariable("LOCALDOMAIN"), options: environmentVariable("RES_OPTIONS") ?? "")
     }
 }

@@ -1,5 +1,3 @@
-import Glibc
-
 /// Tells the storage that outlasts a container from the storage that is deleted with it.
 package struct ContainerVolumes {
     private let mounts: [Mount]
@@ -10,9 +8,7 @@ package struct ContainerVolumes {
 
     /// If `directory` is on no lasting volume, returns the mount points of those that are writable.
     package func unused(byExisting directory: String) -> [String] {
-        guard let resolved = unsafe realpath(directory, nil) else { return [] }
-        defer { unsafe free(resolved) }
-        return unused(by: unsafe String(cString: resolved))
+        Files.resolved(directory).map { unused(by: $0) } ?? []
     }
 
     /// `directory` is an absolute path without links.

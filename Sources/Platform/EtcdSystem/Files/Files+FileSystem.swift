@@ -37,9 +37,7 @@ extension Files {
     package static func networkFileSystem(of path: String) -> String? {
         let type = unsafe csystem_file_system_type(path)
         guard type == fuseType else { return networkTypes[type] }
-        guard let resolved = unsafe realpath(path, nil) else { return "fuse" }
-        defer { unsafe free(resolved) }
-        let real = unsafe String(cString: resolved)
+        guard let real = resolved(path) else { return "fuse" }
         let mounts = Mount.all(in: systemText("/proc/self/mountinfo") ?? "").filter { Mount.part(of: real, below: $0.point) != nil }
         // Of several at one place, the last hides the others.
         let name = mounts.reversed().max { $0.point.count < $1.point.count }?.type ?? "fuse"

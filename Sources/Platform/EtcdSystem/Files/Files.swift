@@ -47,6 +47,19 @@ package enum Files {
             modified: nanoseconds(status.st_mtim), changed: nanoseconds(status.st_ctim))
     }
 
+    /// The absolute path without links; nil if there is no such file.
+    package static func resolved(_ path: String) -> String? {
+        guard let text = unsafe realpath(path, nil) else { return nil }
+        defer { unsafe free(text) }
+        return unsafe String(cString: text)
+    }
+
+    /// Nil unless `path` is a symbolic link.
+    package static func target(ofLink path: String) -> String? {
+        var room: [CChar] = [CChar](repeating: 0, count: Int(PATH_MAX))
+        return unsafe readlink(path, &room, Int(PATH_MAX)) > 0 ? String(terminated: room) : nil
+    }
+
     package static func areOnOneFileSystem(_ path: String, _ other: String) -> Bool { stamp(path)?.device == stamp(other)?.device }
 
     package static func makeDirectory(_ path: String, permissions: UInt32 = 0o700) throws(FileError) {

@@ -1,5 +1,4 @@
 import EtcdBase
-import Glibc
 
 /// What the name of a tool's output stands for. Decides whether it may be replaced: only an ordinary file is, and links are followed.
 /// Everything else is written to, or refused.
@@ -34,7 +33,7 @@ package enum OutputPlace {
         let kind: Files.Kind?
         do throws(FileError) { kind = try Files.kind(name) } catch {
             // A link that the kernel does not follow is not followed here either: a circle, or that of another user in /tmp.
-            guard target(ofLink: name) == nil else { throw .file(error) }
+            guard Files.target(ofLink: name) == nil else { throw .file(error) }
             return .file(name)
         }
         if kind == .directory { throw .refused("\(name) is a directory; name a file in it") }
@@ -43,7 +42,7 @@ package enum OutputPlace {
         for _ in 0..<40 {
             let directory = Files.directory(of: path)
             if let number = path.split(separator: "/").last.flatMap({ Int32($0) }), holdsOwnDescriptors(directory) { return .descriptor(number) }
-            guard let next = target(ofLink: path) else { break }
+            guard let next = Files.target(ofLink: path) else { break }
             path = next.hasPrefix("/") ? next : "\(directory)/\(next)"
         }
         // A link in /proc may lead to a file that does not have the name which the link shows.
@@ -51,19 +50,7 @@ package enum OutputPlace {
     }
 
     private static func holdsOwnDescriptors(_ directory: String) -> Bool {
-        guard let own = resolved("/proc/self/fd") else { return directory == "/dev/fd" }
-        return resolved(directory) == own
-    }
-
-    private static func resolved(_ path: String) -> String? {
-        guard let text = unsafe realpath(path, nil) else { return nil }
-        defer { unsafe free(text) }
-        return unsafe String(cString: text)
-    }
-
-    private static func target(ofLink path: String) -> String? {
-        var room = [CChar](repeating: 0, count: Int(PATH_MAX))
-        let count = unsafe readlink(path, &room, Int(PATH_MAX))
-        return count > 0 ? String(decoding: room[..<count].map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self) : nil
+        guard let own = Files.resolved("/proc/self/fd") else { return directory == "/dev/fd" }
+        return Files.resolved(directory) == own
     }
 }

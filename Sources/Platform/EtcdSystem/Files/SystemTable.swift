@@ -13,6 +13,13 @@ package enum SystemTable {
 
 package func environmentVariable(_ name: String) -> String? { unsafe getenv(name).map { unsafe String(cString: $0) } }
 
+/// The name of this machine; empty if the system does not report one.
+package func machineName() -> String {
+    var name: [CChar] = [CChar](repeating: 0, count: 256)
+    unsafe _ = gethostname(&name, 255)
+    return String(terminated: name)
+}
+
 extension String {
     /// From a buffer that a C function has filled.
     package init(terminated buffer: [CChar]) { self.init(decoding: buffer.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self) }

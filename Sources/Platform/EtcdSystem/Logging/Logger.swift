@@ -93,15 +93,9 @@ package struct Logger: Sendable {
     private func write(_ level: LogLevel, _ message: String, _ fields: KeyValuePairs<String, LogValue>, _ file: String, _ line: Int) {
         var out = ByteBuffer(capacity: 512)
         let line = LogLine(level: level, message: message, fields: fields, file: file, line: line)
-        format.append(line, microseconds: Logger.wallMicroseconds(), to: &out)
+        format.append(line, microseconds: Clock.wallNanoseconds / 1000, to: &out)
         let queues = queues.all
         for queue in queues { queue.write(out.span, level) }
         for output in outputs where queues.isEmpty { output.write(out.span, level) }
-    }
-
-    private static func wallMicroseconds() -> Int64 {
-        var time = timespec()
-        unsafe clock_gettime(CLOCK_REALTIME, &time)
-        return Int64(time.tv_sec) * 1_000_000 + Int64(time.tv_nsec) / 1000
     }
 }

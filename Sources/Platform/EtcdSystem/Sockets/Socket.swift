@@ -172,20 +172,15 @@ package enum Socket {
         return code == 0 ? nil : SystemError("connect", subject, code: code)
     }
 
-    package static func peerAddress(_ descriptor: Int32) -> SocketAddress? {
-        var storage = sockaddr_storage()
-        var length = socklen_t(MemoryLayout<sockaddr_storage>.size)
-        let result = unsafe withUnsafeMutablePointer(to: &storage) { pointer in
-            unsafe pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) { unsafe getpeername(descriptor, $0, &length) }
-        }
-        return result == 0 ? SocketAddress(kernel: storage) : nil
-    }
+    package static func peerAddress(_ descriptor: Int32) -> SocketAddress? { unsafe address { unsafe getpeername(descriptor, $0, $1) } }
 
-    package static func localAddress(_ descriptor: Int32) -> SocketAddress? {
+    package static func localAddress(_ descriptor: Int32) -> SocketAddress? { unsafe address { unsafe getsockname(descriptor, $0, $1) } }
+
+    private static func address(from call: (UnsafeMutablePointer<sockaddr>, UnsafeMutablePointer<socklen_t>) -> Int32) -> SocketAddress? {
         var storage = sockaddr_storage()
         var length = socklen_t(MemoryLayout<sockaddr_storage>.size)
         let result = unsafe withUnsafeMutablePointer(to: &storage) { pointer in
-            unsafe pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) { unsafe getsockname(descriptor, $0, &length) }
+            unsafe pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) { unsafe call($0, &length) }
         }
         return result == 0 ? SocketAddress(kernel: storage) : nil
     }

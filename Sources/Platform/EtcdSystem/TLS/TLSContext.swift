@@ -203,7 +203,7 @@ package final class TLSContext: @unchecked Sendable {
                 guard unsafe X509_CRL_get0_by_serial(list.pointer, &entry, serial) != 0 else { continue }
                 let count = unsafe Int(ASN1_STRING_length(serial))
                 let bytes = unsafe UnsafeBufferPointer(start: ASN1_STRING_get0_data(serial), count: count)
-                return unsafe bytes.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
+                return Hex.text(unsafe Array(bytes))
             }
         }
         return nil

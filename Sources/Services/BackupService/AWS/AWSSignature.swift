@@ -1,7 +1,6 @@
-import CEtcdOpenSSL
 import EtcdBase
+import EtcdSystem
 import Storage
-import TextFormats
 
 /// Signs requests as S3 and the servers that are compatible with it demand ("Signature Version 4" in Amazon's documentation). Pure functions.
 struct AWSSignature: Sendable {
@@ -29,24 +28,13 @@ struct AWSSignature: Sendable {
             method, path, Self.encoded(query), signed.map { "\($0.0):\($0.1)\n" }.joined(), names, payload,
         ].joined(separator: "\n")
         let scope = "\(time.prefix(8))/\(region)/\(service)/aws4_request"
-        let text = "AWS4-HMAC-SHA256\n\(time)\n\(scope)\n" + Self.hex(SHA256.digest(Bytes(request).span))
-        let key = scope.split(separator: "/").reduce(Array("AWS4\(credentials.secret)".utf8)) { Self.authenticate(Array($1.utf8), $0) }
-        let signature = Self.hex(Self.authenticate(Array(text.utf8), key))
+        let text = "AWS4-HMAC-SHA256\n\(time)\n\(scope)\n" + Hex.text(SHA256.digest(Bytes(request).span))
+        let key = scope.split(separator: "/").reduce(Array("AWS4\(credentials.secret)".utf8)) { Crypto.hmac(key: $0, Array($1.utf8)) }
+        let signature = Hex.text(Crypto.hmac(key: key, Array(text.utf8)))
         fields.append(
             ("Authorization", "AWS4-HMAC-SHA256 Credential=\(credentials.keyID)/\(scope),SignedHeaders=\(names),Signature=\(signature)"))
         return fields
     }
-
-    /// HMAC-SHA-256.
-    private static func authenticate(_ message: [UInt8], _ key: [UInt8]) -> [UInt8] {
-        var mark = [UInt8](repeating: 0, count: SHA256.byteCount)
-        var count: UInt32 = 0
-        let result = unsafe HMAC(EVP_sha256(), key, Int32(key.count), message, message.count, &mark, &count)
-        precondition(unsafe result != nil && Int(count) == mark.count, "the cryptographic library has no SHA-256")
-        return mark
-    }
-
-    static func hex(_ bytes: [UInt8]) -> String { bytes.map { GoText.hex(UInt64($0), width: 2) }.joined() }
 
     /// A query as it is signed and sent: sorted, and every character encoded that may be.
     static func encoded(_ query: [(String, String)]) -> String {

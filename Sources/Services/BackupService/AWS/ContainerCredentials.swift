@@ -1,3 +1,4 @@
+import CommandLine
 import EtcdBase
 import EtcdHTTP
 import EtcdNetwork
@@ -45,7 +46,7 @@ struct ContainerCredentials {
     private func token() throws(BackupFailure) -> String? {
         let file = configuration.environment["AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"]
         guard let source = file ?? configuration.environment["AWS_CONTAINER_AUTHORIZATION_TOKEN"] else { return nil }
-        let token = try file?.fileContents().trimmed ?? source.text
+        let token = try file?.fileContents().withoutOuterWhitespace ?? source.text
         guard token.utf8.allSatisfy({ $0 >= 0x20 }) else { throw BackupFailure(.storage, "the token of \(source.origin) has more than one line") }
         return token
     }

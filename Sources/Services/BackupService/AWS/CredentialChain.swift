@@ -55,7 +55,9 @@ struct CredentialChain {
     private func fromOlderFiles() throws(BackupFailure) -> AWSCredentials? {
         if let named = environment["AWS_CREDENTIAL_FILE"] {
             let lines = try Setting(environment.expanded(named.text), from: named.origin).fileContents().split(whereSeparator: \.isNewline)
-            func value(_ key: String) -> String? { lines.map(\.trimmed).last { $0.hasPrefix(key) }.map { String($0.dropFirst(key.count)) } }
+            func value(_ key: String) -> String? {
+                lines.map(\.withoutOuterWhitespace).last { $0.hasPrefix(key) }.map { String($0.dropFirst(key.count)) }
+            }
             if let keyID = value("AWSAccessKeyId=") {
                 return try AWSCredentials(keyID: keyID, secret: value("AWSSecretKey="), token: nil, origin: named.text)
             }
@@ -74,7 +76,7 @@ struct CredentialChain {
         func setting(_ key: String) -> Setting? { (withVariables ? environment["AWS_" + key.uppercased()] : nil) ?? profile[key] }
         if let file = setting("web_identity_token_file") {
             guard let role = setting("role_arn") else { throw file.mistake("a web identity needs a role; set AWS_ROLE_ARN or role_arn") }
-            let token = try file.fileContents().trimmed
+            let token = try file.fileContents().withoutOuterWhitespace
             guard !token.isEmpty else { throw file.mistake("the file is empty") }
             return try tokenService().assume(role, session: setting("role_session_name"), webIdentity: token)
         }

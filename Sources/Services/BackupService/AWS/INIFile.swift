@@ -1,3 +1,4 @@
+import CommandLine
 import EtcdBase
 
 /// The sections of a file of Amazon's tools, read as Python's `configparser` does for botocore. Pure functions.
@@ -31,7 +32,7 @@ struct INIFile {
         do { text = try TextEncoding.utf8(ofFile: bytes) } catch { throw BackupFailure(.storage, "\(path): \(error)") }
         let lines = String(decoding: text, as: UTF8.self).split(omittingEmptySubsequences: false) { $0 == "\n" || $0 == "\r" || $0 == "\r\n" }
         for (index, raw) in lines.enumerated() {
-            let line = raw.trimmed
+            let line = raw.withoutOuterWhitespace
             guard let first = line.first, first != "#", first != ";" else { continue }
             let origin = "\(path), line \(index + 1)"
             let indentation = raw.prefix(while: \.isWhitespace).count
@@ -67,15 +68,15 @@ struct INIFile {
     /// What follows the closing bracket is ignored.
     private static func heading(_ line: String) -> String? {
         guard line.hasPrefix("["), let end = line.firstIndex(of: "]") else { return nil }
-        return line[..<end].dropFirst().trimmed
+        return line[..<end].dropFirst().withoutOuterWhitespace
     }
 
     fileprivate static func pair(_ line: String) -> (key: String, value: String)? {
         guard let mark = line.firstIndex(where: { $0 == "=" || $0 == ":" }), mark != line.startIndex else { return nil }
-        let (key, value) = (line[..<mark].trimmed.lowercased(), line[mark...].dropFirst())
-        guard !freeTextKeys.contains(key) else { return (key, value.trimmed) }
+        let (key, value) = (line[..<mark].withoutOuterWhitespace.lowercased(), line[mark...].dropFirst())
+        guard !freeTextKeys.contains(key) else { return (key, value.withoutOuterWhitespace) }
         let comment = zip(value.indices, value.dropFirst()).first { value[$0].isWhitespace && ($1 == "#" || $1 == ";") }?.0
-        let text = value[..<(comment ?? value.endIndex)].trimmed
+        let text = value[..<(comment ?? value.endIndex)].withoutOuterWhitespace
         let isQuoted = text.count > 1 && text.first == text.last && (text.first == "\"" || text.first == "'")
         return (key, isQuoted ? String(text.dropFirst().dropLast()) : text)
     }
@@ -91,8 +92,4 @@ extension INIFile.Entry {
         }
         nested[key] = Setting(value, from: "\(key) (\(origin))")
     }
-}
-
-extension StringProtocol {
-    var trimmed: String { String(drop(while: \.isWhitespace).reversed().drop(while: \.isWhitespace).reversed()) }
 }

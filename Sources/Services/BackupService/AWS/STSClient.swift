@@ -1,3 +1,4 @@
+import CommandLine
 import EtcdBase
 import EtcdHTTP
 import EtcdSystem
@@ -44,7 +45,7 @@ struct STSClient {
             var fields = type
             if let source {
                 fields += AWSSignature(credentials: source.keys, region: region.name, service: "sts").fields(
-                    "POST", host: address.hostField, path: path, query: [], headers: type, payload: AWSSignature.hex(SHA256.digest(body.span)),
+                    "POST", host: address.hostField, path: path, query: [], headers: type, payload: Hex.text(SHA256.digest(body.span)),
                     seconds: transport.serverSeconds)
             }
             var reply = try transport.exchange(HTTP1ClientRequest("POST", path, headers: fields, body: .bytes(body)), with: address)
@@ -61,7 +62,7 @@ struct STSClient {
                 : "check the role's trust policy, and \(source?.advice ?? "the web identity token")"
             throw role.mistake("STS at \(address) returned no credentials for the role (\(reply.summary)); \(advice)")
         }
-        func value(_ name: String) -> String? { S3Text.value(name, in: reply.text[...])?.trimmed }
+        func value(_ name: String) -> String? { S3Text.value(name, in: reply.text[...])?.withoutOuterWhitespace }
         return try AWSCredentials(
             keyID: value("AccessKeyId"), secret: value("SecretAccessKey"), token: value("SessionToken"), expiration: value("Expiration"),
             origin: "the role \(role.text)")

@@ -1,3 +1,4 @@
+import CommandLine
 import EtcdBase
 import Offline
 import TextFormats
@@ -23,7 +24,7 @@ struct RestorePoint {
 
     /// `revision:5123`, also with `rev`, and with `=` or a space. Nil if the text means no revision. A bare number could be a date.
     static func revision(in text: String) throws(BackupFailure) -> Int64? {
-        let lower = text.trimmed.lowercased()
+        let lower = text.withoutOuterWhitespace.lowercased()
         guard let word = ["revision", "rev"].first(where: { lower.hasPrefix($0) }) else { return nil }
         guard let revision = Int64(lower.dropFirst(word.count).drop { ":= ".contains($0) }), revision > 0 else {
             throw BackupFailure(.storage, "--at is \(GoText.quote(String(text.prefix(Moment.textBytesMax)))): write a revision as revision:5123")
@@ -53,7 +54,7 @@ struct RestorePoint {
 
     /// Empty if the backup may come from any cluster.
     private static func namedClusters(_ choice: BackupChoice, among backups: [Backup]) throws(BackupFailure) -> [ClusterID] {
-        guard choice.cluster.trimmed.lowercased() != "only" else {
+        guard choice.cluster.withoutOuterWhitespace.lowercased() != "only" else {
             try choice.requireOneCluster(in: backups)
             return []
         }
@@ -66,7 +67,7 @@ struct RestorePoint {
 
     /// Nil if none is named. Tables show an id in hexadecimal, and the JSON of etcdctl in decimal.
     private static func id(_ text: String, of kind: String, among known: [UInt64], _ place: String) throws(BackupFailure) -> UInt64? {
-        let lower = text.trimmed.lowercased()
+        let lower = text.withoutOuterWhitespace.lowercased()
         guard !lower.isEmpty else { return nil }
         if let id = [UInt64(lower.trimmingPrefix("0x"), radix: 16), UInt64(lower)].compactMap({ $0 }).first(where: known.contains) { return id }
         let ids = Set(known).ordered().map { String($0, radix: 16) }

@@ -1,3 +1,4 @@
+import CommandLine
 import EtcdBase
 
 /// The instant that a date means, however people and programs write it. A day, an hour or a minute means its last second. Without a zone it is in
@@ -23,7 +24,7 @@ struct Moment: Equatable, CustomStringConvertible {
     init(_ text: String, now: Int64) throws(Mistake) {
         guard text.utf8.count <= Self.textBytesMax else { throw Mistake("is longer than \(Self.textBytesMax) bytes") }
         // Word processors replace the hyphen, and some locales have narrow spaces.
-        let text = String(text.map { $0.isWhitespace ? " " : "\u{2010}\u{2011}\u{2013}\u{2212}".contains($0) ? "-" : $0 }).trimmed
+        let text = String(text.map { $0.isWhitespace ? " " : "\u{2010}\u{2011}\u{2013}\u{2212}".contains($0) ? "-" : $0 }).withoutOuterWhitespace
         if let backup = Backup(name: text, bytes: 0) {
             seconds = backup.seconds
         } else if let found = try Self.unixTime(text) {

@@ -26,7 +26,7 @@ struct S3Digest {
             sha256.update(body.span)
             md5.update(body.span)
         }
-        self.sha256 = AWSSignature.hex(sha256.finalize())
+        self.sha256 = Hex.text(sha256.finalize())
         self.md5 = md5.base64()
     }
 }

@@ -24,11 +24,8 @@ struct DestinationFile: Sendable {
         var (path, status) = (given, stat())
         var links: [(path: String, owner: UInt32)] = []
         for _ in 0..<40 where !settings.followsOriginal {
-            var target = [CChar](repeating: 0, count: Int(PATH_MAX))
-            let length = unsafe readlink(path, &target, target.count)
-            guard length > 0 else { break }
+            guard let text = Files.target(ofLink: path) else { break }
             links.append((path, unsafe lstat(path, &status) == 0 ? status.st_uid : .max))
-            let text = String(decoding: target[..<length].map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
             path = text.hasPrefix("/") ? text : Files.directory(of: path) + "/" + text
         }
         self.path = path
@@ -54,11 +51,7 @@ struct DestinationFile: Sendable {
     /// An empty file that exists from before the file is replaced until its reload has succeeded.
     var reloadMarker: String { directory + "/" + hiddenName + ".confd-reload" }
 
-    var isMountPoint: Bool {
-        guard let real = unsafe realpath(path, nil) else { return false }
-        defer { unsafe free(real) }
-        return Files.isMountPoint(unsafe String(cString: real))
-    }
+    var isMountPoint: Bool { Files.resolved(path).map { Files.isMountPoint($0) } ?? false }
 }
 
 extension DestinationFile.Attributes {

@@ -26,7 +26,7 @@ enum HostFunctions {
     static func all(shown: @escaping ([UInt8]) -> String) -> [String: GoFunction] {
         var all: [String: GoFunction] = [:]
         all["getenv"] = GoFunction(.string, rest: .string) { variable($0[0].bytes).map(GoValue.string) ?? ($0.count > 1 ? $0[1] : .string([])) }
-        all["hostname"] = GoFunction { _ in .string(hostName()) }
+        all["hostname"] = GoFunction { _ in .text(machineName()) }
         all["datetime"] = GoFunction { _ in .object(TemplateTime.now) }
         all["fileExists"] = GoFunction(.string) { .bool(fileExists($0[0].bytes)) }
         all["lookupIP"] = GoFunction(.string) { try addresses(of: $0[0].bytes, lengths: [4, 16], shown) }
@@ -41,8 +41,6 @@ enum HostFunctions {
     /// Nil if the bytes cannot be a C string.
     private static func terminated(_ bytes: [UInt8]) -> [CChar]? { bytes.contains(0) ? nil : bytes.map { CChar(truncatingIfNeeded: $0) } + [0] }
 
-    private static func bytes(_ text: [CChar]) -> [UInt8] { text.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) } }
-
     private static func bytes(at text: UnsafePointer<CChar>) -> [UInt8] { unsafe Array(UnsafeRawBufferPointer(start: text, count: strlen(text))) }
 
     /// Nil if it is not set, or empty.
@@ -51,22 +49,10 @@ enum HostFunctions {
         return unsafe bytes(at: value)
     }
 
-    private static func hostName() -> [UInt8] {
-        var name = [CChar](repeating: 0, count: 256)
-        _ = unsafe gethostname(&name, 255)
-        return bytes(name)
-    }
-
     /// As in confd, a file that cannot be inspected counts as present.
     private static func fileExists(_ path: [UInt8]) -> Bool {
         guard let path = terminated(path) else { return false }
         return unsafe access(path, F_OK) == 0 || errno != ENOENT
-    }
-
-    private static func text(ofAddress address: [UInt8]) -> [UInt8] {
-        var text = [CChar](repeating: 0, count: 64)
-        _ = unsafe inet_ntop(address.count == 4 ? AF_INET : AF_INET6, address, &text, 64)
-        return bytes(text)
     }
 
     /// Waits for the lookup that `begin` starts.
@@ -90,7 +76,7 @@ enum HostFunctions {
         let found: [SocketAddress] = try lookUp(shown(name), advice: advice) { resolver, done in
             resolver.addresses(of: String(decoding: name, as: UTF8.self), port: 0, ipv4: lengths.contains(4), ipv6: lengths.contains(16), done)
         }
-        let texts = found.map(\.hostBytes).filter { lengths.contains($0.count) }.map(text(ofAddress:))
+        let texts = found.map(\.hostBytes).filter { lengths.contains($0.count) }.map { Array(SocketAddress.text($0).utf8) }
         return .strings(TemplateKeys.sorted(texts), isNil: texts.isEmpty)
     }
 
@@ -115,7 +101,8 @@ enum HostFunctions {
             guard let address = unsafe entry.ifa_addr, unsafe address.pointee.sa_family == family, unsafe bytes(at: entry.ifa_name) == name else {
                 continue
             }
-            return text(ofAddress: unsafe Array(UnsafeRawBufferPointer(start: UnsafeRawPointer(address) + offset, count: length)))
+            let number: [UInt8] = unsafe Array(UnsafeRawBufferPointer(start: UnsafeRawPointer(address) + offset, count: length))
+            return Array(SocketAddress.text(number).utf8)
         }
         return []
     }

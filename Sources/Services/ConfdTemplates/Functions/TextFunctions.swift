@@ -125,6 +125,6 @@ enum TextFunctions {
     private static func sha256(_ bytes: [UInt8]) throws(GoFailure) -> [UInt8] {
         var digest = [UInt8](repeating: 0, count: 32)
         guard unsafe EVP_Digest(bytes, bytes.count, &digest, nil, EVP_sha256(), nil) == 1 else { throw GoFailure("OpenSSL cannot compute SHA-256") }
-        return digest.flatMap { GoText.hex(UInt64($0), width: 2).utf8 }
+        return Array(Hex.text(digest).utf8)
     }
 }

@@ -62,11 +62,6 @@ extension ValueTree {
     /// The shortest digits without an exponent, as Go prints a float64. A whole number keeps all its digits, also beyond 2^53.
     private static func decimal(_ text: String) -> String {
         guard text.contains(where: ".eE".contains), let number = Double(text), number.isFinite else { return text }
-        let parts = number.magnitude.description.split(separator: "e")
-        let digits = parts[0].filter { $0 != "." }
-        let point = parts[0].prefix { $0 != "." }.count + (parts.count == 2 ? Int(parts[1]) ?? 0 : 0)
-        let padded = String(repeating: "0", count: max(0, 1 - point)) + digits + String(repeating: "0", count: max(0, point - digits.count))
-        let fraction = String(padded.dropFirst(max(1, point)).reversed().drop { $0 == "0" }.reversed())
-        return (number.sign == .minus ? "-" : "") + padded.prefix(max(1, point)) + (fraction.isEmpty ? "" : "." + fraction)
+        return GoFloat.text(number, "f")
     }
 }

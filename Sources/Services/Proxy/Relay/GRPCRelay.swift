@@ -256,7 +256,7 @@ final class GRPCRelay: GRPCService, TimerHandler {
     /// As in etcd, a client that asks for the members learns where the proxies are: those that are registered, or else this one.
     private func listProxies(_ stream: StreamHandle) {
         var members = registration?.members ?? []
-        if members.isEmpty { members = [ProxyRecord(address: ownAddress(for: stream), host: ProxyRecord.ownHost).member] }
+        if members.isEmpty { members = [ProxyRecord(address: ownAddress(for: stream), host: machineName()).member] }
         server.respond(stream, message: Etcdserverpb.MemberListResponse.with { $0.members = members }.encoded())
     }
 

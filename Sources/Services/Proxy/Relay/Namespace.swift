@@ -1,4 +1,5 @@
 import EtcdBase
+import EtcdClientCore
 import EtcdWire
 
 /// `--namespace`: clients see only the keys that begin with its prefix, and without the prefix.
@@ -11,10 +12,7 @@ struct Namespace: Sendable {
 
     init(_ prefix: String) {
         self.prefix = Array(prefix.utf8)
-        var end = self.prefix
-        while end.last == 0xFF { end.removeLast() }
-        if end.isEmpty { end = [0] } else { end[end.count - 1] += 1 }
-        self.end = end
+        end = RawKeyRange.end(ofPrefix: self.prefix)
     }
 
     // MARK: Keys

@@ -1,4 +1,3 @@
-import CEtcdSystem
 import EtcdBase
 import EtcdWire
 
@@ -51,12 +50,5 @@ extension ProxyRecord {
             $0.name = host
             $0.clientURLs = [address]
         }
-    }
-
-    /// The name of this machine.
-    static var ownHost: String {
-        var name = [CChar](repeating: 0, count: 256)
-        guard unsafe gethostname(&name, name.count - 1) == 0 else { return "" }
-        return String(decoding: name.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
     }
 }

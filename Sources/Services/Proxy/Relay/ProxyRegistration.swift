@@ -27,7 +27,7 @@ final class ProxyRegistration: TimerHandler, WatchReceiver {
     init(_ channel: Channel, _ settings: RelaySettings, _ namespace: Namespace?, _ logger: Logger) {
         self.channel = channel
         prefix = (namespace?.prefix ?? []) + Array("\(settings.resolverPrefix)/".utf8)
-        record = ProxyRecord(address: settings.advertisedAddress, host: ProxyRecord.ownHost)
+        record = ProxyRecord(address: settings.advertisedAddress, host: machineName())
         seconds = settings.resolverSeconds
         self.logger = logger
         watches = WatchCall(channel)

@@ -1,5 +1,3 @@
-import EtcdBase
-
 /// Prints a float64 as Go's `strconv.FormatFloat` does.
 package enum GoFloat {
     /// The number 0.`digits` × 10^`point`. The digits end in no zero, and zero has none.

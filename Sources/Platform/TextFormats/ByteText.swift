@@ -12,7 +12,7 @@ package enum ByteText {
         var text = ""
         var position = 0
         while position < bytes.count {
-            let length = GoText.sequenceLength(bytes, position)
+            let length = GoText.sequenceLength(bytes.rawSpan, position)
             let character = String(decoding: bytes[position..<position + length], as: UTF8.self)
             if length > 0, isPlain(character) {
                 text += character

@@ -7,6 +7,7 @@ import TextFormats
         (Array("é\u{200B}\u{1F600}".utf8), "\"é\\u200b\u{1F600}\""), ([0xE2, 0x82], #""\xe2\x82""#), ([0x7F, 0], #""\x7f\x00""#), ([], #""""#),
         (Array("\r\n".utf8), #""\r\n""#), ([0xC0, 0x80], #""\xc0\x80""#), ([0xE0, 0x9F, 0xBF], #""\xe0\x9f\xbf""#),
         ([0xED, 0xA0, 0x80], #""\xed\xa0\x80""#), ([0xF4, 0x90, 0x80, 0x80], #""\xf4\x90\x80\x80""#), ([0xF4, 0x8F, 0xBF, 0xBF], #""\U0010ffff""#),
+        ([7, 8, 11, 12, 0xC3, 0xC3, 0xA9, 0xA9, 0xC3], #""\a\b\v\f\xc3é\xa9\xc3""#),
     ])
     func `bytes are quoted as Go's %q does`(bytes: [UInt8], text: String) { #expect(GoText.quote(bytes) == text) }
 

@@ -1,5 +1,3 @@
-import EtcdBase
-
 /// A value of JSON or YAML, or of a format that is shown as one of them. Texts are equal only if their bytes are.
 package enum ValueTree: Equatable, Sendable {
     package typealias Members = [Member]

@@ -169,7 +169,6 @@ package struct JSONWriter: ~Copyable {
 
     package mutating func field(_ name: String, uint64 value: UInt64) { if value != 0 { field(name, always: value) } }
     package mutating func field(_ name: String, int64 value: Int64) { if value != 0 { field(name, always: value) } }
-    package mutating func field(_ name: String, uint32 value: UInt32) { if value != 0 { field(name, always: value) } }
     package mutating func field(_ name: String, bool value: Bool) { if value { field(name, always: value) } }
     package mutating func field(_ name: String, string value: String) { if !value.isEmpty { field(name, always: value) } }
     package mutating func field(_ name: String, bytes value: [UInt8]) { if !value.isEmpty { field(name, always: value) } }

@@ -75,9 +75,4 @@ package protocol OpenEnum: RawRepresentable, Hashable, Sendable, CustomStringCon
 extension OpenEnum {
     /// The name, or the number of a value without one.
     @usableFromInline package var description: String { NameTable(Self.names).name(of: rawValue) ?? String(rawValue) }
-
-    package init?(name: String) {
-        guard let value = NameTable(Self.names).value(of: name) else { return nil }
-        self.init(rawValue: value)
-    }
 }

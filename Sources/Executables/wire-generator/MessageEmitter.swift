@@ -1,5 +1,11 @@
 /// Emits one message: the owned struct with its codec, the types declared inside it, and its view if it has one.
 struct MessageEmitter {
+    /// The messages that get no code, because no program uses them or because their module has a codec of its own for them.
+    private static let omitted: Set<String> = [
+        "Etcdserverpb.EmptyResponse", "Leasepb.LeaseInternalRequest", "Leasepb.LeaseInternalResponse", "Membershippb.Member",
+        "Membershippb.RaftAttributes", "Raftpb.HardState", "Walpb.Record",
+    ]
+
     let message: MessageDescriptor
     let file: ProtoFileDescriptor
     let packages: Set<String>
@@ -16,14 +22,23 @@ struct MessageEmitter {
         fields = message.fields.map { Field($0, of: message, in: file, packages: packages) }
     }
 
+    /// The protocol that has the codec, if many messages have these fields.
+    private var sharedCodec: String? {
+        guard let only = fields.first else { return "FieldlessMessage" }
+        let header: String = "package var header: Etcdserverpb.ResponseHeader?"
+        return fields.count == 1 && only.descriptor.number == 1 && only.declaration == header ? "HeaderOnlyMessage" : nil
+    }
+
     func emit(into out: inout SourceText) {
+        guard !Self.omitted.contains(name) else { return }
         let hasView = ViewEmitter.messages.contains(name)
         out.line()
         out.block("extension \(name.prefix(upTo: name.lastIndex(of: ".")!))") { out in
             if hasView || !message.enums.isEmpty { out.line("@usableFromInline") }
-            out.block("package struct \(Names.type(message.name)): WireMessage") { out in
+            out.block("package struct \(Names.type(message.name)): \(sharedCodec ?? "WireMessage")") { out in
                 emitStorage(into: &out)
                 out.line("package init() {}")
+                guard sharedCodec == nil else { return }
                 emitMerge(into: &out)
                 emitSize(into: &out)
                 emitEncode(into: &out)
@@ -56,7 +71,6 @@ struct MessageEmitter {
         out.block("package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError)") { out in
             out.block("while !cursor.isAtEnd") { out in
                 out.line("let tag = try cursor.tag(span)")
-                if fields.isEmpty { return out.line("try cursor.skip(span, tag)") }
                 out.line("switch tag.number {")
                 for field in fields { emitMerge(field, into: &out) }
                 out.line("default: try cursor.skip(span, tag)")
@@ -89,7 +103,6 @@ struct MessageEmitter {
 
     private func emitSize(into out: inout SourceText) {
         out.block("package var encodedSize: Int") { out in
-            if fields.isEmpty { return out.line("0") }
             out.line("var size = 0")
             for field in fields { emitField(field, call: { "size &+= FieldSize.of(\($0))" }, into: &out) }
             out.line("return size")
@@ -97,7 +110,6 @@ struct MessageEmitter {
     }
 
     private func emitEncode(into out: inout SourceText) {
-        if fields.isEmpty { return out.line("package func encode(into buffer: inout ByteBuffer) {}") }
         out.block("package func encode(into buffer: inout ByteBuffer)") { out in
             for field in fields { emitField(field, call: { "buffer.field(\($0))" }, into: &out) }
         }

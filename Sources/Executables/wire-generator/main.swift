@@ -37,8 +37,9 @@ let head = """
     // Generated from the .proto files by wire-generator; `make generate` updates it.
 
     """
+// `SnapCodec` reads and writes the only message of `snappb`.
 let files = ProtoFileDescriptor.set(read(CommandLine.arguments[1])).filter { !$0.messages.isEmpty || !$0.enums.isEmpty }
-    .filter { !$0.package.hasPrefix("google.") }
+    .filter { !$0.package.hasPrefix("google.") && $0.package != "snappb" }
 let packages = Set(files.map(\.package))
 
 var namespaces = SourceText()

@@ -60,8 +60,6 @@ import Testing
     @Test func `proto2 messages of the log contain the fields that releases up to 3 6 write even when they are zero`() {
         #expect(Raftpb.Entry().encoded().array == hexBytes("08 00 10 00 18 00"))
         #expect(Raftpb.Entry.with { $0.data = [] }.encoded().array == hexBytes("08 00 10 00 18 00 22 00"))
-        #expect(Raftpb.HardState.with { $0.term = 1 }.encoded().array == hexBytes("08 01 10 00 18 00"))
-        #expect(Walpb.Record.with { $0.type = 4 }.encoded().array == hexBytes("08 04 10 00"))
         #expect(Raftpb.Snapshot().encoded().array == hexBytes("12 08 0a 02 28 00 10 00 18 00"))
         #expect(Etcdserverpb.Metadata().encoded().array == hexBytes("08 00 10 00"))
         #expect(Raftpb.Entry.with { $0.data = [] } != Raftpb.Entry())

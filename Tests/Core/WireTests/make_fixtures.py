@@ -17,6 +17,11 @@ HERE = pathlib.Path(__file__).resolve().parent
 PROTOS = HERE.parents[2] / "Sources/Core/EtcdWire/Protos"
 SEED = 20
 PER_TYPE = 4
+# wire-generator writes no code for these.
+OMITTED = {
+    "etcdserverpb.EmptyResponse", "leasepb.LeaseInternalRequest", "leasepb.LeaseInternalResponse", "membershippb.Member",
+    "membershippb.RaftAttributes", "raftpb.HardState", "snappb.snapshot", "walpb.Record",
+}
 
 STRINGS = ["a", "héllo", "日本", "\U0001f511 key", 'quo"te\\', "tab\tnl\n\x01\x1f", "</script>", "x" * 200]
 BYTES = [b"\x00", b"k", b"foo", b"\xff\xfe", b"\x00\x01\x02\x03", bytes(range(40)), b"v" * 150]
@@ -112,6 +117,8 @@ def main():
         for message in file.message_type:
             for name in names("", message):
                 full = f"{file.package}.{name}"
+                if full in OMITTED:
+                    continue
                 types.append(f'        MessageType("{full}", {swift(file.package, name)}.self),')
                 factory = message_factory.GetMessageClass(pool.FindMessageTypeByName(full))
                 big = len(factory.DESCRIPTOR.fields) > 20

@@ -3,86 +3,28 @@ import EtcdBase
 import EtcdWireCore
 
 extension Etcdserverpb {
-    package struct AuthDisableRequest: WireMessage {
+    package struct AuthDisableRequest: FieldlessMessage {
         package init() {}
-        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
-            while !cursor.isAtEnd {
-                let tag = try cursor.tag(span)
-                try cursor.skip(span, tag)
-            }
-        }
-        package var encodedSize: Int {
-            0
-        }
-        package func encode(into buffer: inout ByteBuffer) {}
-        package static let schema = MessageSchema("", [])
     }
 }
 
 extension Etcdserverpb {
-    package struct AuthDisableResponse: WireMessage {
+    package struct AuthDisableResponse: HeaderOnlyMessage {
         package var header: Etcdserverpb.ResponseHeader?
         package init() {}
-        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
-            while !cursor.isAtEnd {
-                let tag = try cursor.tag(span)
-                switch tag.number {
-                case 1: try cursor.message(span, tag, into: &self.header)
-                default: try cursor.skip(span, tag)
-                }
-            }
-        }
-        package var encodedSize: Int {
-            var size = 0
-            size &+= FieldSize.of(0xa, message: self.header)
-            return size
-        }
-        package func encode(into buffer: inout ByteBuffer) {
-            buffer.field(0xa, message: self.header)
-        }
-        package static let schema = MessageSchema("header", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit)])
     }
 }
 
 extension Etcdserverpb {
-    package struct AuthEnableRequest: WireMessage {
+    package struct AuthEnableRequest: FieldlessMessage {
         package init() {}
-        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
-            while !cursor.isAtEnd {
-                let tag = try cursor.tag(span)
-                try cursor.skip(span, tag)
-            }
-        }
-        package var encodedSize: Int {
-            0
-        }
-        package func encode(into buffer: inout ByteBuffer) {}
-        package static let schema = MessageSchema("", [])
     }
 }
 
 extension Etcdserverpb {
-    package struct AuthEnableResponse: WireMessage {
+    package struct AuthEnableResponse: HeaderOnlyMessage {
         package var header: Etcdserverpb.ResponseHeader?
         package init() {}
-        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
-            while !cursor.isAtEnd {
-                let tag = try cursor.tag(span)
-                switch tag.number {
-                case 1: try cursor.message(span, tag, into: &self.header)
-                default: try cursor.skip(span, tag)
-                }
-            }
-        }
-        package var encodedSize: Int {
-            var size = 0
-            size &+= FieldSize.of(0xa, message: self.header)
-            return size
-        }
-        package func encode(into buffer: inout ByteBuffer) {
-            buffer.field(0xa, message: self.header)
-        }
-        package static let schema = MessageSchema("header", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit)])
     }
 }
 
@@ -112,27 +54,9 @@ extension Etcdserverpb {
 }
 
 extension Etcdserverpb {
-    package struct AuthRoleAddResponse: WireMessage {
+    package struct AuthRoleAddResponse: HeaderOnlyMessage {
         package var header: Etcdserverpb.ResponseHeader?
         package init() {}
-        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
-            while !cursor.isAtEnd {
-                let tag = try cursor.tag(span)
-                switch tag.number {
-                case 1: try cursor.message(span, tag, into: &self.header)
-                default: try cursor.skip(span, tag)
-                }
-            }
-        }
-        package var encodedSize: Int {
-            var size = 0
-            size &+= FieldSize.of(0xa, message: self.header)
-            return size
-        }
-        package func encode(into buffer: inout ByteBuffer) {
-            buffer.field(0xa, message: self.header)
-        }
-        package static let schema = MessageSchema("header", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit)])
     }
 }
 
@@ -162,27 +86,9 @@ extension Etcdserverpb {
 }
 
 extension Etcdserverpb {
-    package struct AuthRoleDeleteResponse: WireMessage {
+    package struct AuthRoleDeleteResponse: HeaderOnlyMessage {
         package var header: Etcdserverpb.ResponseHeader?
         package init() {}
-        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
-            while !cursor.isAtEnd {
-                let tag = try cursor.tag(span)
-                switch tag.number {
-                case 1: try cursor.message(span, tag, into: &self.header)
-                default: try cursor.skip(span, tag)
-                }
-            }
-        }
-        package var encodedSize: Int {
-            var size = 0
-            size &+= FieldSize.of(0xa, message: self.header)
-            return size
-        }
-        package func encode(into buffer: inout ByteBuffer) {
-            buffer.field(0xa, message: self.header)
-        }
-        package static let schema = MessageSchema("header", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit)])
     }
 }
 
@@ -270,44 +176,15 @@ extension Etcdserverpb {
 }
 
 extension Etcdserverpb {
-    package struct AuthRoleGrantPermissionResponse: WireMessage {
+    package struct AuthRoleGrantPermissionResponse: HeaderOnlyMessage {
         package var header: Etcdserverpb.ResponseHeader?
         package init() {}
-        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
-            while !cursor.isAtEnd {
-                let tag = try cursor.tag(span)
-                switch tag.number {
-                case 1: try cursor.message(span, tag, into: &self.header)
-                default: try cursor.skip(span, tag)
-                }
-            }
-        }
-        package var encodedSize: Int {
-            var size = 0
-            size &+= FieldSize.of(0xa, message: self.header)
-            return size
-        }
-        package func encode(into buffer: inout ByteBuffer) {
-            buffer.field(0xa, message: self.header)
-        }
-        package static let schema = MessageSchema("header", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit)])
     }
 }
 
 extension Etcdserverpb {
-    package struct AuthRoleListRequest: WireMessage {
+    package struct AuthRoleListRequest: FieldlessMessage {
         package init() {}
-        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
-            while !cursor.isAtEnd {
-                let tag = try cursor.tag(span)
-                try cursor.skip(span, tag)
-            }
-        }
-        package var encodedSize: Int {
-            0
-        }
-        package func encode(into buffer: inout ByteBuffer) {}
-        package static let schema = MessageSchema("", [])
     }
 }
 
@@ -374,44 +251,15 @@ extension Etcdserverpb {
 }
 
 extension Etcdserverpb {
-    package struct AuthRoleRevokePermissionResponse: WireMessage {
+    package struct AuthRoleRevokePermissionResponse: HeaderOnlyMessage {
         package var header: Etcdserverpb.ResponseHeader?
         package init() {}
-        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
-            while !cursor.isAtEnd {
-                let tag = try cursor.tag(span)
-                switch tag.number {
-                case 1: try cursor.message(span, tag, into: &self.header)
-                default: try cursor.skip(span, tag)
-                }
-            }
-        }
-        package var encodedSize: Int {
-            var size = 0
-            size &+= FieldSize.of(0xa, message: self.header)
-            return size
-        }
-        package func encode(into buffer: inout ByteBuffer) {
-            buffer.field(0xa, message: self.header)
-        }
-        package static let schema = MessageSchema("header", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit)])
     }
 }
 
 extension Etcdserverpb {
-    package struct AuthStatusRequest: WireMessage {
+    package struct AuthStatusRequest: FieldlessMessage {
         package init() {}
-        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
-            while !cursor.isAtEnd {
-                let tag = try cursor.tag(span)
-                try cursor.skip(span, tag)
-            }
-        }
-        package var encodedSize: Int {
-            0
-        }
-        package func encode(into buffer: inout ByteBuffer) {}
-        package static let schema = MessageSchema("", [])
     }
 }
 
@@ -486,27 +334,9 @@ extension Etcdserverpb {
 }
 
 extension Etcdserverpb {
-    package struct AuthUserAddResponse: WireMessage {
+    package struct AuthUserAddResponse: HeaderOnlyMessage {
         package var header: Etcdserverpb.ResponseHeader?
         package init() {}
-        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
-            while !cursor.isAtEnd {
-                let tag = try cursor.tag(span)
-                switch tag.number {
-                case 1: try cursor.message(span, tag, into: &self.header)
-                default: try cursor.skip(span, tag)
-                }
-            }
-        }
-        package var encodedSize: Int {
-            var size = 0
-            size &+= FieldSize.of(0xa, message: self.header)
-            return size
-        }
-        package func encode(into buffer: inout ByteBuffer) {
-            buffer.field(0xa, message: self.header)
-        }
-        package static let schema = MessageSchema("header", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit)])
     }
 }
 
@@ -544,27 +374,9 @@ extension Etcdserverpb {
 }
 
 extension Etcdserverpb {
-    package struct AuthUserChangePasswordResponse: WireMessage {
+    package struct AuthUserChangePasswordResponse: HeaderOnlyMessage {
         package var header: Etcdserverpb.ResponseHeader?
         package init() {}
-        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
-            while !cursor.isAtEnd {
-                let tag = try cursor.tag(span)
-                switch tag.number {
-                case 1: try cursor.message(span, tag, into: &self.header)
-                default: try cursor.skip(span, tag)
-                }
-            }
-        }
-        package var encodedSize: Int {
-            var size = 0
-            size &+= FieldSize.of(0xa, message: self.header)
-            return size
-        }
-        package func encode(into buffer: inout ByteBuffer) {
-            buffer.field(0xa, message: self.header)
-        }
-        package static let schema = MessageSchema("header", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit)])
     }
 }
 
@@ -594,27 +406,9 @@ extension Etcdserverpb {
 }
 
 extension Etcdserverpb {
-    package struct AuthUserDeleteResponse: WireMessage {
+    package struct AuthUserDeleteResponse: HeaderOnlyMessage {
         package var header: Etcdserverpb.ResponseHeader?
         package init() {}
-        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
-            while !cursor.isAtEnd {
-                let tag = try cursor.tag(span)
-                switch tag.number {
-                case 1: try cursor.message(span, tag, into: &self.header)
-                default: try cursor.skip(span, tag)
-                }
-            }
-        }
-        package var encodedSize: Int {
-            var size = 0
-            size &+= FieldSize.of(0xa, message: self.header)
-            return size
-        }
-        package func encode(into buffer: inout ByteBuffer) {
-            buffer.field(0xa, message: self.header)
-        }
-        package static let schema = MessageSchema("header", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit)])
     }
 }
 
@@ -702,44 +496,15 @@ extension Etcdserverpb {
 }
 
 extension Etcdserverpb {
-    package struct AuthUserGrantRoleResponse: WireMessage {
+    package struct AuthUserGrantRoleResponse: HeaderOnlyMessage {
         package var header: Etcdserverpb.ResponseHeader?
         package init() {}
-        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
-            while !cursor.isAtEnd {
-                let tag = try cursor.tag(span)
-                switch tag.number {
-                case 1: try cursor.message(span, tag, into: &self.header)
-                default: try cursor.skip(span, tag)
-                }
-            }
-        }
-        package var encodedSize: Int {
-            var size = 0
-            size &+= FieldSize.of(0xa, message: self.header)
-            return size
-        }
-        package func encode(into buffer: inout ByteBuffer) {
-            buffer.field(0xa, message: self.header)
-        }
-        package static let schema = MessageSchema("header", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit)])
     }
 }
 
 extension Etcdserverpb {
-    package struct AuthUserListRequest: WireMessage {
+    package struct AuthUserListRequest: FieldlessMessage {
         package init() {}
-        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
-            while !cursor.isAtEnd {
-                let tag = try cursor.tag(span)
-                try cursor.skip(span, tag)
-            }
-        }
-        package var encodedSize: Int {
-            0
-        }
-        package func encode(into buffer: inout ByteBuffer) {}
-        package static let schema = MessageSchema("", [])
     }
 }
 
@@ -802,27 +567,9 @@ extension Etcdserverpb {
 }
 
 extension Etcdserverpb {
-    package struct AuthUserRevokeRoleResponse: WireMessage {
+    package struct AuthUserRevokeRoleResponse: HeaderOnlyMessage {
         package var header: Etcdserverpb.ResponseHeader?
         package init() {}
-        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
-            while !cursor.isAtEnd {
-                let tag = try cursor.tag(span)
-                switch tag.number {
-                case 1: try cursor.message(span, tag, into: &self.header)
-                default: try cursor.skip(span, tag)
-                }
-            }
-        }
-        package var encodedSize: Int {
-            var size = 0
-            size &+= FieldSize.of(0xa, message: self.header)
-            return size
-        }
-        package func encode(into buffer: inout ByteBuffer) {
-            buffer.field(0xa, message: self.header)
-        }
-        package static let schema = MessageSchema("header", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit)])
     }
 }
 

@@ -68,19 +68,8 @@ extension Grpchealth.HealthCheckResponse {
 }
 
 extension Grpchealth {
-    package struct HealthListRequest: WireMessage {
+    package struct HealthListRequest: FieldlessMessage {
         package init() {}
-        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
-            while !cursor.isAtEnd {
-                let tag = try cursor.tag(span)
-                try cursor.skip(span, tag)
-            }
-        }
-        package var encodedSize: Int {
-            0
-        }
-        package func encode(into buffer: inout ByteBuffer) {}
-        package static let schema = MessageSchema("", [])
     }
 }
 

@@ -374,44 +374,15 @@ extension Etcdserverpb {
 }
 
 extension Etcdserverpb {
-    package struct DefragmentRequest: WireMessage {
+    package struct DefragmentRequest: FieldlessMessage {
         package init() {}
-        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
-            while !cursor.isAtEnd {
-                let tag = try cursor.tag(span)
-                try cursor.skip(span, tag)
-            }
-        }
-        package var encodedSize: Int {
-            0
-        }
-        package func encode(into buffer: inout ByteBuffer) {}
-        package static let schema = MessageSchema("", [])
     }
 }
 
 extension Etcdserverpb {
-    package struct DefragmentResponse: WireMessage {
+    package struct DefragmentResponse: HeaderOnlyMessage {
         package var header: Etcdserverpb.ResponseHeader?
         package init() {}
-        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
-            while !cursor.isAtEnd {
-                let tag = try cursor.tag(span)
-                switch tag.number {
-                case 1: try cursor.message(span, tag, into: &self.header)
-                default: try cursor.skip(span, tag)
-                }
-            }
-        }
-        package var encodedSize: Int {
-            var size = 0
-            size &+= FieldSize.of(0xa, message: self.header)
-            return size
-        }
-        package func encode(into buffer: inout ByteBuffer) {
-            buffer.field(0xa, message: self.header)
-        }
-        package static let schema = MessageSchema("header", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit)])
     }
 }
 
@@ -478,19 +449,8 @@ extension Etcdserverpb {
 }
 
 extension Etcdserverpb {
-    package struct HashRequest: WireMessage {
+    package struct HashRequest: FieldlessMessage {
         package init() {}
-        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
-            while !cursor.isAtEnd {
-                let tag = try cursor.tag(span)
-                try cursor.skip(span, tag)
-            }
-        }
-        package var encodedSize: Int {
-            0
-        }
-        package func encode(into buffer: inout ByteBuffer) {}
-        package static let schema = MessageSchema("", [])
     }
 }
 
@@ -524,19 +484,8 @@ extension Etcdserverpb {
 }
 
 extension Etcdserverpb {
-    package struct SnapshotRequest: WireMessage {
+    package struct SnapshotRequest: FieldlessMessage {
         package init() {}
-        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
-            while !cursor.isAtEnd {
-                let tag = try cursor.tag(span)
-                try cursor.skip(span, tag)
-            }
-        }
-        package var encodedSize: Int {
-            0
-        }
-        package func encode(into buffer: inout ByteBuffer) {}
-        package static let schema = MessageSchema("", [])
     }
 }
 
@@ -603,27 +552,9 @@ extension Etcdserverpb {
 }
 
 extension Etcdserverpb {
-    package struct MoveLeaderResponse: WireMessage {
+    package struct MoveLeaderResponse: HeaderOnlyMessage {
         package var header: Etcdserverpb.ResponseHeader?
         package init() {}
-        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
-            while !cursor.isAtEnd {
-                let tag = try cursor.tag(span)
-                switch tag.number {
-                case 1: try cursor.message(span, tag, into: &self.header)
-                default: try cursor.skip(span, tag)
-                }
-            }
-        }
-        package var encodedSize: Int {
-            var size = 0
-            size &+= FieldSize.of(0xa, message: self.header)
-            return size
-        }
-        package func encode(into buffer: inout ByteBuffer) {
-            buffer.field(0xa, message: self.header)
-        }
-        package static let schema = MessageSchema("header", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit)])
     }
 }
 

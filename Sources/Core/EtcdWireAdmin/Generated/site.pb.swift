@@ -187,6 +187,7 @@ extension Sitepb {
         package var address: String = ""
         package var hasTakenOver: Bool = false
         package var requiresLogin: Bool = false
+        package var voterMark: UInt64 = 0
         package init() {}
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
@@ -196,6 +197,7 @@ extension Sitepb {
                 case 2: self.address = try cursor.string(span, tag)
                 case 3: self.hasTakenOver = try cursor.bool(span, tag)
                 case 4: self.requiresLogin = try cursor.bool(span, tag)
+                case 5: self.voterMark = try cursor.uint64(span, tag)
                 default: try cursor.skip(span, tag)
                 }
             }
@@ -206,6 +208,7 @@ extension Sitepb {
             size &+= FieldSize.of(0x12, string: self.address)
             size &+= FieldSize.of(0x18, bool: self.hasTakenOver)
             size &+= FieldSize.of(0x20, bool: self.requiresLogin)
+            size &+= FieldSize.of(0x28, uint64: self.voterMark)
             return size
         }
         package func encode(into buffer: inout ByteBuffer) {
@@ -213,8 +216,9 @@ extension Sitepb {
             buffer.field(0x12, string: self.address)
             buffer.field(0x18, bool: self.hasTakenOver)
             buffer.field(0x20, bool: self.requiresLogin)
+            buffer.field(0x28, uint64: self.voterMark)
         }
-        package static let schema = MessageSchema("fingerprint,address,has_taken_over|hasTakenOver,requires_login|requiresLogin", [MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .string), MessageSchema.Field(3, .bool), MessageSchema.Field(4, .bool)])
+        package static let schema = MessageSchema("fingerprint,address,has_taken_over|hasTakenOver,requires_login|requiresLogin,voter_mark|voterMark", [MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .string), MessageSchema.Field(3, .bool), MessageSchema.Field(4, .bool), MessageSchema.Field(5, .uint64)])
     }
 }
 

@@ -23,9 +23,6 @@ package enum Raftpb {}
 /// The messages of proto package `sitepb`.
 @usableFromInline
 package enum Sitepb {}
-/// The messages of proto package `snappb`.
-@usableFromInline
-package enum Snappb {}
 /// The messages of proto package `usagepb`.
 @usableFromInline
 package enum Usagepb {}

@@ -37,20 +37,3 @@ extension Etcdserverpb {
         package static let schema = MessageSchema("cluster_id|clusterId,member_id|memberId,revision,raft_term|raftTerm", [MessageSchema.Field(1, .uint64), MessageSchema.Field(2, .uint64), MessageSchema.Field(3, .int64), MessageSchema.Field(4, .uint64)])
     }
 }
-
-extension Etcdserverpb {
-    package struct EmptyResponse: WireMessage {
-        package init() {}
-        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
-            while !cursor.isAtEnd {
-                let tag = try cursor.tag(span)
-                try cursor.skip(span, tag)
-            }
-        }
-        package var encodedSize: Int {
-            0
-        }
-        package func encode(into buffer: inout ByteBuffer) {}
-        package static let schema = MessageSchema("", [])
-    }
-}

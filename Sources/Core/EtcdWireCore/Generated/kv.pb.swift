@@ -754,26 +754,8 @@ extension Etcdserverpb.CompactionRequest {
 }
 
 extension Etcdserverpb {
-    package struct CompactionResponse: WireMessage {
+    package struct CompactionResponse: HeaderOnlyMessage {
         package var header: Etcdserverpb.ResponseHeader?
         package init() {}
-        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
-            while !cursor.isAtEnd {
-                let tag = try cursor.tag(span)
-                switch tag.number {
-                case 1: try cursor.message(span, tag, into: &self.header)
-                default: try cursor.skip(span, tag)
-                }
-            }
-        }
-        package var encodedSize: Int {
-            var size = 0
-            size &+= FieldSize.of(0xa, message: self.header)
-            return size
-        }
-        package func encode(into buffer: inout ByteBuffer) {
-            buffer.field(0xa, message: self.header)
-        }
-        package static let schema = MessageSchema("header", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit)])
     }
 }

@@ -56,27 +56,9 @@ extension Etcdserverpb {
 }
 
 extension Etcdserverpb {
-    package struct LeaseCheckpointResponse: WireMessage {
+    package struct LeaseCheckpointResponse: HeaderOnlyMessage {
         package var header: Etcdserverpb.ResponseHeader?
         package init() {}
-        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
-            while !cursor.isAtEnd {
-                let tag = try cursor.tag(span)
-                switch tag.number {
-                case 1: try cursor.message(span, tag, into: &self.header)
-                default: try cursor.skip(span, tag)
-                }
-            }
-        }
-        package var encodedSize: Int {
-            var size = 0
-            size &+= FieldSize.of(0xa, message: self.header)
-            return size
-        }
-        package func encode(into buffer: inout ByteBuffer) {
-            buffer.field(0xa, message: self.header)
-        }
-        package static let schema = MessageSchema("header", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit)])
     }
 }
 
@@ -205,19 +187,8 @@ extension Etcdserverpb {
 }
 
 extension Etcdserverpb {
-    package struct LeaseLeasesRequest: WireMessage {
+    package struct LeaseLeasesRequest: FieldlessMessage {
         package init() {}
-        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
-            while !cursor.isAtEnd {
-                let tag = try cursor.tag(span)
-                try cursor.skip(span, tag)
-            }
-        }
-        package var encodedSize: Int {
-            0
-        }
-        package func encode(into buffer: inout ByteBuffer) {}
-        package static let schema = MessageSchema("", [])
     }
 }
 
@@ -276,27 +247,9 @@ extension Etcdserverpb {
 }
 
 extension Etcdserverpb {
-    package struct LeaseRevokeResponse: WireMessage {
+    package struct LeaseRevokeResponse: HeaderOnlyMessage {
         package var header: Etcdserverpb.ResponseHeader?
         package init() {}
-        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
-            while !cursor.isAtEnd {
-                let tag = try cursor.tag(span)
-                switch tag.number {
-                case 1: try cursor.message(span, tag, into: &self.header)
-                default: try cursor.skip(span, tag)
-                }
-            }
-        }
-        package var encodedSize: Int {
-            var size = 0
-            size &+= FieldSize.of(0xa, message: self.header)
-            return size
-        }
-        package func encode(into buffer: inout ByteBuffer) {
-            buffer.field(0xa, message: self.header)
-        }
-        package static let schema = MessageSchema("header", [MessageSchema.Field(1, .message(Etcdserverpb.ResponseHeader.self), .explicit)])
     }
 }
 

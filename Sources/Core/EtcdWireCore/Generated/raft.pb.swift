@@ -253,39 +253,6 @@ extension Raftpb {
 }
 
 extension Raftpb {
-    package struct HardState: WireMessage {
-        package var term: UInt64 = 0
-        package var vote: UInt64 = 0
-        package var commit: UInt64 = 0
-        package init() {}
-        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
-            while !cursor.isAtEnd {
-                let tag = try cursor.tag(span)
-                switch tag.number {
-                case 1: self.term = try cursor.uint64(span, tag)
-                case 2: self.vote = try cursor.uint64(span, tag)
-                case 3: self.commit = try cursor.uint64(span, tag)
-                default: try cursor.skip(span, tag)
-                }
-            }
-        }
-        package var encodedSize: Int {
-            var size = 0
-            size &+= FieldSize.of(0x8, always: self.term)
-            size &+= FieldSize.of(0x10, always: self.vote)
-            size &+= FieldSize.of(0x18, always: self.commit)
-            return size
-        }
-        package func encode(into buffer: inout ByteBuffer) {
-            buffer.field(0x8, always: self.term)
-            buffer.field(0x10, always: self.vote)
-            buffer.field(0x18, always: self.commit)
-        }
-        package static let schema = MessageSchema("term,vote,commit", [MessageSchema.Field(1, .uint64, .explicit), MessageSchema.Field(2, .uint64, .explicit), MessageSchema.Field(3, .uint64, .explicit)])
-    }
-}
-
-extension Raftpb {
     package struct Message: WireMessage {
         package var type: Raftpb.MessageType = Raftpb.MessageType()
         package var to: UInt64 = 0

@@ -93,19 +93,8 @@ extension Etcdserverpb.WatchCreateRequest {
 }
 
 extension Etcdserverpb {
-    package struct WatchProgressRequest: WireMessage {
+    package struct WatchProgressRequest: FieldlessMessage {
         package init() {}
-        package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
-            while !cursor.isAtEnd {
-                let tag = try cursor.tag(span)
-                try cursor.skip(span, tag)
-            }
-        }
-        package var encodedSize: Int {
-            0
-        }
-        package func encode(into buffer: inout ByteBuffer) {}
-        package static let schema = MessageSchema("", [])
     }
 }
 

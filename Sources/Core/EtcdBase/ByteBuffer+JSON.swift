@@ -38,6 +38,18 @@ extension ByteBuffer {
         append(UInt8(ascii: "\""))
     }
 
+    /// The same for bytes. Those that are not UTF-8 become U+FFFD.
+    package mutating func append(jsonString bytes: RawSpan, _ escaping: JSONEscaping) {
+        unsafe bytes.withUnsafeBytes { raw in
+            var plain: Int = unsafe csystem_plain_json_prefix(raw.baseAddress?.assumingMemoryBound(to: UInt8.self), raw.count)
+            while plain < raw.count, unsafe isPlainInJSON(raw[plain]) { plain += 1 }
+            guard plain == raw.count else { return append(jsonString: unsafe String(decoding: raw, as: UTF8.self), escaping) }
+            append(UInt8(ascii: "\""))
+            append(bytes)
+            append(UInt8(ascii: "\""))
+        }
+    }
+
     /// True for printable ASCII that no rule escapes: most of every text, appended as a whole.
     private func isPlainInJSON(_ byte: UInt8) -> Bool {
         switch byte {

@@ -41,25 +41,26 @@ package struct V2Node: Equatable, Sendable {
 
     /// `prefix` is left out at the beginning of the key.
     package func write(into out: inout ByteBuffer, without prefix: [UInt8] = []) {
-        Self.writeHead(key, value, isDirectory, expiration, ttl, into: &out, without: prefix)
+        let bytes: [UInt8] = value ?? []
+        Self.writeHead(key, bytes.rawSpan, hasValue: value != nil, isDirectory, expiration, ttl, into: &out, without: prefix)
         Self.writeEnd(modifiedIndex, createdIndex, into: &out)
     }
 
     /// Everything before `nodes`. Fields that have nothing to say are left out.
     static func writeHead(
-        _ key: [UInt8], _ value: [UInt8]?, _ isDirectory: Bool, _ expiration: Int64?, _ ttl: Int64, into out: inout ByteBuffer,
-        without prefix: [UInt8]
+        _ key: [UInt8], _ value: RawSpan, hasValue: Bool, _ isDirectory: Bool, _ expiration: Int64?, _ ttl: Int64,
+        into out: inout ByteBuffer, without prefix: [UInt8]
     ) {
         out.append("{")
-        let shown = key.starts(with: prefix) ? key[prefix.count...] : key[...]
-        if !shown.isEmpty {
+        let start: Int = key.starts(with: prefix) ? prefix.count : 0
+        if start < key.count {
             out.append("\"key\":")
-            out.append(jsonString: String(decoding: shown, as: UTF8.self), .html)
+            out.append(jsonString: key.rawSpan._extracting(unchecked: start, count: key.count - start), .html)
             out.append(",")
         }
-        if let value {
+        if hasValue {
             out.append("\"value\":")
-            out.append(jsonString: String(decoding: value, as: UTF8.self), .html)
+            out.append(jsonString: value, .html)
             out.append(",")
         }
         if isDirectory { out.append("\"dir\":true,") }
@@ -70,8 +71,13 @@ package struct V2Node: Equatable, Sendable {
 
     /// Everything after `nodes`. The indexes of the two first directories are 0, and left out.
     static func writeEnd(_ modifiedIndex: UInt64, _ createdIndex: UInt64, into out: inout ByteBuffer) {
-        if modifiedIndex > 0 { out.append("\"modifiedIndex\":\(modifiedIndex),") }
-        if createdIndex > 0 { out.append("\"createdIndex\":\(createdIndex),") }
+        func write(_ name: String, _ index: UInt64) {
+            out.append(name)
+            out.append(decimal: index)
+            out.append(UInt8(ascii: ","))
+        }
+        if modifiedIndex > 0 { write("\"modifiedIndex\":", modifiedIndex) }
+        if createdIndex > 0 { write("\"createdIndex\":", createdIndex) }
         closeObject(&out)
     }
 

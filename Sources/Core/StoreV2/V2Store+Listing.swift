@@ -49,7 +49,7 @@ extension V2Store {
         func begin(_ slot: UInt32, key: [UInt8]) {
             let record = records[Int(slot)]
             V2Node.writeHead(
-                key, record.isDirectory ? nil : value(slot), record.isDirectory, record.expiration == 0 ? nil : record.expiration,
+                key, values.span(record.value), hasValue: !record.isDirectory, record.isDirectory, record.expiration == 0 ? nil : record.expiration,
                 Self.secondsLeft(record.expiration, now), into: &out, without: prefix)
             guard record.isDirectory, slot == top || isRecursive else { return end(slot) }
             let children = tree.children(slot, sorted: isSorted).filter { !tree.isHidden($0) }

@@ -13,10 +13,6 @@ import Storage
 extension V2Store {
     private enum RowKind { static let (node, event, store) = (UInt8(ascii: "n"), UInt8(ascii: "e"), UInt8(ascii: "s")) }
 
-    private static func key(_ kind: UInt8, _ number: UInt32) -> [UInt8] {
-        [kind, UInt8(number >> 24), UInt8(number >> 16 & 0xFF), UInt8(number >> 8 & 0xFF), UInt8(number & 0xFF)]
-    }
-
     /// From now on the store has rows. Before that, its contents can be had from the log and the `.snap` file.
     package mutating func beginStoring() {
         guard !isStored else { return }
@@ -29,18 +25,15 @@ extension V2Store {
     package mutating func storeChanges(in backend: inout Backend) {
         guard isStored else { return }
         var out = ByteBuffer()
-        for slot in unstored.slots {
-            let key = Self.key(RowKind.node, slot)
-            guard tree.isUsed(slot) else {
-                backend.delete(.v2, key: key.rawSpan)
-                continue
-            }
+        backend.delete(.v2, NumberedKeys(RowKind.node, unstored.slots.filter { !tree.isUsed($0) }))
+        for slot in unstored.slots where tree.isUsed(slot) {
+            let key = NumberedKeys.key(RowKind.node, slot)
             out.removeAll()
             encode(slot, into: &out)
             backend.put(.v2, key: key.rawSpan, value: out.span)
         }
         for position in unstored.events {
-            let key = Self.key(RowKind.event, UInt32(position))
+            let key = NumberedKeys.key(RowKind.event, UInt32(position))
             guard let event = history.ring[position] else {
                 backend.delete(.v2, key: key.rawSpan)
                 continue
@@ -164,10 +157,10 @@ extension V2Store {
         for slot in 1..<UInt32(tree.slotCount) where tree.isUsed(slot) {
             let parent = tree.parent(slot)
             guard tree.isUsed(parent), records[Int(parent)].isDirectory else {
-                throw Self.damaged(Self.key(RowKind.node, slot), "its directory is missing")
+                throw Self.damaged(NumberedKeys.key(RowKind.node, slot), "its directory is missing")
             }
             guard tree.child(parent, tree.name(slot)) == slot else {
-                throw Self.damaged(Self.key(RowKind.node, slot), "another row has its path")
+                throw Self.damaged(NumberedKeys.key(RowKind.node, slot), "another row has its path")
             }
         }
         var found = 1

@@ -107,6 +107,36 @@ import Testing
         expectEqual(backend.contents(.lease), ["a0=3", "b=1", "c=2", "d=3"])
     }
 
+    @Test(arguments: BackendFixture.Kind.allCases, [1, 2, 3] as [UInt64])
+    func `numbered keys that are deleted together stay deleted until they are put again`(kind: BackendFixture.Kind, seed: UInt64) throws {
+        let fixture = try BackendFixture(kind)
+        var backend = try fixture.open()
+        var dice = RandomSource(seed: seed)
+        var model: [[UInt8]: [UInt8]] = [:]
+        var waiting: [CommitBatch] = []
+        for step in 0..<60 as Range<UInt8> {
+            let (prefix, first) = (UInt8.random(in: 1...2, using: &dice), UInt32.random(in: 0..<500, using: &dice))
+            let numbers = (0..<[3, 300, 900].randomElement(using: &dice)!).map { _ in first + UInt32.random(in: 0..<600, using: &dice) }
+            let isPut = Bool.random(using: &dice)
+            if !isPut { backend.delete(.v2, NumberedKeys(prefix, numbers)) }
+            for key in numbers.map({ NumberedKeys.key(prefix, $0) }) {
+                model[key] = isPut ? [step] : nil
+                if isPut { backend.put(.v2, key: key, value: [step]) }
+            }
+            if step % 4 == 3 { waiting.append(try backend.mustSeal()) }
+            while step % 12 == 11, !waiting.isEmpty {
+                try backend.makeWriter().commit(waiting[0])
+                backend.committed(waiting.removeFirst().id)
+            }
+            var found: [[UInt8]: [UInt8]] = [:]
+            backend.scan(.v2) { key, value in found.updateValue(value.array, forKey: key.array) == nil }
+            #expect(found == model, "step \(step)")
+            for number in stride(from: 0, to: 1100 as UInt32, by: 7) {
+                expectEqual(backend.value(.v2, key: NumberedKeys.key(prefix, number)), model[NumberedKeys.key(prefix, number)])
+            }
+        }
+    }
+
     /// Release 3.5.12: reads did not see a deletion before it was committed, while the row's put was still in the read buffer.
     @Test(arguments: BackendFixture.Kind.allCases)
     func `etcd 17230: a row that was deleted stays deleted for reads, whichever of put and deletion is committed`(kind: BackendFixture.Kind) throws {

@@ -107,8 +107,8 @@ extension Backend {
     package func scan(_ bucket: Bucket, _ body: (_ key: RawSpan, _ value: RawSpan) -> Bool) {
         precondition(bucket != .key)
         var overlay: [[UInt8]: BucketChanges.Change] = [:]
-        for batch in sealed { overlay.merge(batch.changes[Int(bucket.rawValue)].latest) { $1 } }
-        overlay.merge(openChanges[Int(bucket.rawValue)].latest) { $1 }
+        for batch in sealed { overlay.merge(batch.changes[Int(bucket.rawValue)].all) { $1 } }
+        overlay.merge(openChanges[Int(bucket.rawValue)].all) { $1 }
         var pending = overlay.ordered { $0.key.lexicographicallyPrecedes($1.key) }[...]
 
         /// Reports the pending changes up to and including that of `key`. `goOn` is false when `body` returned false;
@@ -133,9 +133,9 @@ extension Backend {
 
     /// The newest change of `key` that is not committed.
     private func change(_ bucket: Bucket, key: [UInt8]) -> BucketChanges.Change? {
-        if let change = openChanges[Int(bucket.rawValue)].latest[key] { return change }
+        if let change = openChanges[Int(bucket.rawValue)][key] { return change }
         for batch in sealed.reversed() {
-            if let change = batch.changes[Int(bucket.rawValue)].latest[key] { return change }
+            if let change = batch.changes[Int(bucket.rawValue)][key] { return change }
         }
         return nil
     }

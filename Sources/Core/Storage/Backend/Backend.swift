@@ -122,6 +122,18 @@ package struct Backend: ~Copyable {
         openOperations &+= 1
     }
 
+    /// Removes those of the keys that are there.
+    package mutating func delete(_ bucket: Bucket, _ keys: NumberedKeys) {
+        precondition(bucket != .key)
+        // A removal looks at all changes of the open batch, which pays only for many keys.
+        guard keys.numbers.count >= 256 else {
+            for number in keys.numbers { delete(bucket, key: NumberedKeys.key(keys.prefix, number).rawSpan) }
+            return
+        }
+        openChangeBytes += openChanges[Int(bucket.rawValue)].remove(keys)
+        openOperations &+= keys.numbers.count
+    }
+
     /// The log position that the writes up to now reflect; committed together with them.
     package mutating func setAppliedIndex(_ index: LogIndex, term: Term) {
         assert(appliedIndex <= index)

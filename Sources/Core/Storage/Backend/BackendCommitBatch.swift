@@ -40,11 +40,28 @@ struct BucketChanges: Sendable {
     }
 
     private(set) var latest: [[UInt8]: Change] = [:]
+    /// Deletions that come before the changes in `latest`.
+    private(set) var removals: [NumberedKeys] = []
     private(set) var byteCount = 0
 
     static let none = [BucketChanges](repeating: BucketChanges(), count: Bucket.allCases.count)
 
-    var isEmpty: Bool { latest.isEmpty }
+    /// `latest`, together with the removals.
+    var all: [[UInt8]: Change] {
+        var all: [[UInt8]: Change] = latest
+        for keys in removals { all.merge(keys.numbers.lazy.map { (NumberedKeys.key(keys.prefix, $0), .delete) }) { later, _ in later } }
+        return all
+    }
+
+    subscript(key: [UInt8]) -> Change? { latest[key] ?? (removals.contains { $0.contains(key) } ? .delete : nil) }
+
+    /// Returns by how much `byteCount` grows.
+    mutating func remove(_ keys: NumberedKeys) -> Int {
+        for key in latest.keys.filter(keys.contains) { latest[key] = nil }
+        removals.append(keys)
+        byteCount += keys.numbers.count * NumberedKeys.keyBytes
+        return keys.numbers.count * NumberedKeys.keyBytes
+    }
 
     /// Returns by how much `byteCount` grows.
     @discardableResult

@@ -19,6 +19,7 @@ package struct BackendWriter: Sendable {
                 try writer.append(entry.revision, tombstone: entry.isTombstone, rows.span(entry))
             }
             for bucket in Bucket.allCases {
+                for keys in batch.changes[Int(bucket.rawValue)].removals { try writer.delete(bucket, keys) }
                 for (key, change) in batch.changes[Int(bucket.rawValue)].latest {
                     switch change {
                     case .put(let value): try writer.put(bucket, key: key, value: value)

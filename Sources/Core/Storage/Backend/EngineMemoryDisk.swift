@@ -36,7 +36,7 @@ struct MemoryState: Sendable {
     mutating func apply(_ batch: CommitBatch) {
         append(batch.rows)
         for bucket in Bucket.allCases {
-            for (key, change) in batch.changes[Int(bucket.rawValue)].latest {
+            for (key, change) in batch.changes[Int(bucket.rawValue)].all {
                 switch change {
                 case .put(let value): put(bucket, key: key, value: value)
                 case .delete: delete(bucket, key: key)

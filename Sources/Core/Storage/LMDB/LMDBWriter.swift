@@ -103,6 +103,13 @@ struct LMDBWriter: ~Copyable {
         if code != 0 { throw environment.failure(code, "writing bucket \(bucket.name)") }
     }
 
+    /// Like `put`, and faster if the key comes after all others of the bucket.
+    mutating func put(_ bucket: Bucket, ascending key: RawSpan, value: RawSpan) throws(BackendError) {
+        let code: Int32 = (1...LMDBKey.keptBytes).contains(key.byteCount) ? store(bucket, key, value, MDB_APPEND) : MDB_KEYEXIST
+        if code == MDB_KEYEXIST { return try put(bucket, key: key.array, value: value.array) }
+        if code != 0 { throw environment.failure(code, "writing bucket \(bucket.name)") }
+    }
+
     /// Adds a value as another store has it, under a key after all others of the bucket.
     mutating func append(_ bucket: Bucket, _ key: RawSpan, _ value: RawSpan) throws(BackendError) {
         if bucket == .key, let (revision, isTombstone) = RevisionKey.decode(key) { return try append(revision, tombstone: isTombstone, value) }
@@ -118,6 +125,24 @@ struct LMDBWriter: ~Copyable {
             return unsafe mdb_del(transaction, environment.database(bucket), &value, nil)
         }
         if code != 0, code != MDB_NOTFOUND { throw environment.failure(code, "deleting from bucket \(bucket.name)") }
+    }
+
+    /// A cursor stays on its page. It goes backwards, because LMDB moves the bytes of all rows that were added after a deleted one.
+    mutating func delete(_ bucket: Bucket, _ keys: NumberedKeys) throws(BackendError) {
+        var opened: OpaquePointer?
+        var code: Int32 = unsafe mdb_cursor_open(transaction, environment.database(bucket), &opened)
+        guard code == 0, let cursor = unsafe opened else { throw environment.failure(code, "opening a cursor") }
+        defer { unsafe mdb_cursor_close(cursor) }
+        var key: ByteBuffer = ByteBuffer()
+        for number in keys.numbers.reversed() {
+            key.removeAll()
+            key.append(keys.prefix)
+            key.append(bigEndian: number)
+            var (foundKey, found): (MDB_val, MDB_val) = unsafe (MDB_val(), MDB_val())
+            code = unsafe LMDBReader.move(cursor, to: key.span, MDB_SET, &foundKey, &found)
+            if code == 0 { code = unsafe mdb_cursor_del(cursor, 0) }
+            if code != 0, code != MDB_NOTFOUND { throw environment.failure(code, "deleting from bucket \(bucket.name)") }
+        }
     }
 
     /// Writes the value and its checksum to where LMDB wants them. The result is LMDB's.

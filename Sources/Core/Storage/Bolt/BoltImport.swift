@@ -115,7 +115,7 @@ package struct BoltImport: ~Copyable {
         var rows: [RowEntry] = []
         var bytes = ByteBuffer()
         /// In the order of the file, which fills the pages one after the other.
-        var others: [(bucket: Bucket, key: [UInt8], value: [UInt8])] = []
+        var others: [NewStore.Row] = []
     }
 
     private static let sliceBytesMax = 16 << 20
@@ -135,7 +135,14 @@ package struct BoltImport: ~Copyable {
             slice.count += 1
             bytesRead += entry.key.byteCount + value.byteCount
             guard let (revision, isTombstone) = row else {
-                slice.others.append((bucket, entry.key.array, value.array))
+                let start: Int = slice.bytes.count
+                slice.bytes.append(entry.key)
+                slice.bytes.append(value)
+                slice.others.append(
+                    (
+                        bucket, ByteRange(offset: start, count: entry.key.byteCount),
+                        ByteRange(offset: start + entry.key.byteCount, count: value.byteCount)
+                    ))
                 continue
             }
             switch target {
@@ -172,11 +179,13 @@ package struct BoltImport: ~Copyable {
     private mutating func commit(_ slice: inout Slice, to target: Target) throws(BackendError) {
         switch target {
         case .file(let store):
-            if !slice.others.isEmpty { try store.commit(slice.others) }
+            if !slice.others.isEmpty { try store.commit(slice.others, slice.bytes.span) }
         case .memory(let writer):
             defer { nextID += 1 }
             var changes: [BucketChanges] = BucketChanges.none
-            for entry in slice.others { changes[Int(entry.bucket.rawValue)].set(entry.key, .put(entry.value)) }
+            for (bucket, key, value) in slice.others {
+                changes[Int(bucket.rawValue)].set(slice.bytes.span.subscripted(key).array, .put(slice.bytes.span.subscripted(value).array))
+            }
             try writer.commit(
                 CommitBatch(
                     id: CommitBatch.ID(rawValue: nextID), appliedIndex: .zero, appliedTerm: .zero, operations: slice.count,

@@ -6,6 +6,9 @@ import Glibc
 ///
 /// One thread at a time uses it.
 final class NewStore {
+    /// Of a bucket other than `key`.
+    typealias Row = (bucket: Bucket, key: ByteRange, value: ByteRange)
+
     private let path: String
     private let temporary: String
     /// Needed only after the rows.
@@ -44,11 +47,11 @@ final class NewStore {
         if pace != .steady { early.reached(rowBytes) }
     }
 
-    /// Requires that all rows are there.
-    func commit(_ entries: [(bucket: Bucket, key: [UInt8], value: [UInt8])]) throws(BackendError) {
+    /// Requires that all rows of bucket `key` are there.
+    func commit(_ entries: [Row], _ bytes: RawSpan) throws(BackendError) {
         let environment = try open()
         var writer = try LMDBWriter(environment)
-        for entry in entries { try writer.put(entry.bucket, key: entry.key, value: entry.value) }
+        for (bucket, key, value) in entries { try writer.put(bucket, ascending: bytes.subscripted(key), value: bytes.subscripted(value)) }
         try writer.commit()
         environment.startWriting()
     }

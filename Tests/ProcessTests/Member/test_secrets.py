@@ -1,8 +1,11 @@
 """Passwords and tokens that a member is told: neither its log nor any of its pages may repeat them."""
 
+import subprocess
+
 import grpc
 import pytest
 
+from etcdtest import paths
 from etcdtest.pair import http
 from etcdtest.rpc import Client
 from etcdtest.waiting import until
@@ -65,6 +68,10 @@ def test_cve_2020_15115_short_passwords_are_warned_of_or_refused(stopped):
     for method, name in (("UserAdd", "new"), ("UserChangePassword", "careful")):
         with pytest.raises(grpc.RpcError, match="--min-password-length demands at least 12 bytes"):
             client.call(method, name=name, password="11 letters.")
+    with pytest.raises(grpc.RpcError, match="--min-password-length demands at least 12 bytes"):
+        client.call("UserChangePassword", name="root", password="")
+    command = [paths.ETCDCTL, "--endpoints", stopped.address, "user", "passwd", "root", "--interactive=false"]
+    assert "standard input is empty" in subprocess.run(command, input="\n", capture_output=True, text=True).stderr
     client.call("UserAdd", name="new", password="12 letters..")
     client.call("UserGrantRole", user="root", role="root")
     client.call("AuthEnable")

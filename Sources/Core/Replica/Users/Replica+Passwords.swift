@@ -1,11 +1,7 @@
 import Auth
 import EtcdBase
 import EtcdWire
-import Lease
-import MVCC
-import Raft
 import StateMachine
-import Storage
 
 /// Requests that wait for a computation with a password, and logins on their way through the log.
 ///
@@ -101,8 +97,6 @@ extension Replica {
     mutating func admitPasswordChange(_ request: Request, _ batch: RequestBatch, into effects: inout Effects) throws(CallError) {
         let message = try decoded(Etcdserverpb.AuthUserChangePasswordRequest.self, batch.block.span.subscripted(request.range))
         let waiting = WaitingRequest(request, of: batch)
-        // As in etcd, no login succeeds with an empty password that was set by a change.
-        guard !message.password.isEmpty else { return try propose([], for: waiting) }
         guard batch.waits.last == .barrier else {
             try checkMayPropose()
             return postpone(request, batch)

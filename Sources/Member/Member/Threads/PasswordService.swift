@@ -116,8 +116,14 @@ final class PasswordService: Sendable {
                 logger.warn("a user got a short password, which is easily guessed; --min-password-length refuses such passwords")
             }
             do throws(PasswordError) { return .hashed(try PasswordHash.make(password, cost: cost)) } catch { return .failed(error.description) }
+        case .change(let password, _) where password.isEmpty && lengthMin == 0:
+            // As in etcd, no login succeeds with an empty password that was set by a change.
+            return .hashed([])
         case .change(let password, let stored):
-            return isUnchanged(password, stored) ? .unchanged : result(of: .hash(password: password))
+            // The new hash needs a new salt, so the comparison cannot provide it.
+            var (isSame, hashed): (Bool, PasswordResult) = (false, .unchanged)
+            HelperThread.run({ hashed = result(of: .hash(password: password)) }, beside: { isSame = isUnchanged(password, stored) }, isLong: true)
+            return isSame ? .unchanged : hashed
         case .compare(let password, let hash):
             if let found = PasswordHash.cost(of: hash), found > max(cost, Self.costMax) {
                 return .failed("etcdserver: the user's password is stored with cost \(found) and would take minutes to check; set it again")

@@ -199,6 +199,24 @@ import Testing
         #expect((example.verdict == .goOn) == (program == .current))
     }
 
+    @Test(arguments: [true, false]) func `a choice against one program holds against the other program in the same history`(metUpstream: Bool) {
+        let upstream = MemberHistory.member(3, leader: 3).with { ($0.program, $0.origin, $0.directory) = (.upstream, nil, nil) }
+        let (met, unmet) = metUpstream ? (upstream, Self.serving) : (Self.serving, upstream)
+        let kept = Example("", Self.first.forced().starting)
+        let marks = kept.dialled(by: met).evidence().rivals.marks
+        #expect(kept.dialled(by: unmet).verdict != .goOn)
+        #expect(kept.dialled(by: unmet).evidence().verdict(overruling: marks) == .goOn)
+        let laterRestore = Self.serving.restored(number: 60).written()
+        #expect(!Self.first.forced().marks(fitting: laterRestore).contains(where: marks.contains))
+    }
+
+    @Test func `an upstream member that has not listed its voters yet stands for its history`() {
+        let kept = Example("", Self.alone)
+        let marks = kept.dialled(by: MemberHistory(MemberID(3), .upstream)).evidence().rivals.marks
+        #expect(kept.dialled(by: Self.serving).verdict != .goOn)
+        #expect(kept.dialled(by: Self.serving).evidence().verdict(overruling: marks) == .goOn)
+    }
+
     @Test func `the founders of a restored cluster agree on one descent`() {
         let one = Self.first.restored(number: 60).written().descent
         let other = Self.starting.restored(number: 50).descent

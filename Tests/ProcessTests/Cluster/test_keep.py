@@ -64,6 +64,43 @@ def test_the_old_majority_is_kept_through_a_power_cut_and_the_return_of_the_reco
     assert "its next write can fence" in keep([first], "--dry-run")
 
 
+@pytest.mark.parametrize(("met", "unmet"), [("ours", "3.5.16"), ("3.5.16", "ours")])
+def test_the_choice_holds_against_members_of_the_other_program_that_were_down(clusters, tmp_path, met, unmet):
+    cluster = clusters("ours", flags=LENIENT, kind_flags={"ours": ["--max-cluster-version=3.5"]})
+    first = cluster.members[0]
+    first.put(b"k", b"kept")
+    image = take_image(first, tmp_path / "image")
+    returning = [*grow(cluster, unmet), cluster.join(unmet)]
+    running = cluster.join(met)
+    cluster.same_hash()
+    kill([first, *returning])
+    boot(first, image)
+    until(lambda: running.peer_url in keep([first], "--dry-run"), first.log)
+    keep([first], "--yes")
+    running.kill()
+    check_serve([first], b"kept")
+
+    spawn(returning)
+    wait_split_brain(first)
+    check_serve([first], b"kept")
+
+
+def test_a_kept_member_is_not_forced_while_the_overruled_recovery_runs(clusters):
+    cluster = clusters("ours", flags=LENIENT)
+    first, (second, _) = cluster.members[0], grow(cluster)
+    cluster.same_hash()
+    kill(cluster.members)
+    first.flags.append(FORCE)
+    first.start().put(b"k", b"recovered")
+    second.spawn()
+    wait_fenced(second)
+    keep([second], "--yes")
+    second.kill()
+    second.flags.append(FORCE)
+    second.spawn()
+    until(lambda: f"{FORCE} is ignored, because member {first.id:x} has already been forced" in second.log(), second.log)
+
+
 def test_a_permanent_fence_of_a_single_voter_ends_for_root_only(clusters, tmp_path):
     cluster = clusters("ours", flags=[*LENIENT, "--bcrypt-cost=4"])
     first = cluster.members[0]
@@ -164,6 +201,41 @@ def test_a_minority_with_other_data_is_told_to_force(three, tmp_path):
     first.spawn()
     until(lambda: first.metric('etcd_swift_status{status="diverged"}') == 1, first.log)
     until(lambda: FORCE in keep([first], "--dry-run", code=1), first.log)
+
+
+def test_members_that_wait_for_an_upstream_peer_of_another_revision_refuse_the_command(clusters, tmp_path):
+    cluster = clusters("ours", "ours", "3.5.16")
+    *restored, upstream = cluster.members
+    restored[0].put(b"k", b"saved")
+    cluster.same_hash()
+    snapshot = utl.save(restored[0], tmp_path / "snapshot")
+    kill(restored)
+    for member in restored:
+        restore(member, snapshot)
+    spawn(restored)
+    until(lambda: "has a lower revision" in restored[0].log(), restored[0].log)
+    assert "cannot be overruled" in keep(restored[:1], "--yes", code=1)
+    [cure, *_] = until(lambda: [one["cure"] for one in findings(restored[:1]) if one["name"] == "fenced"], "the finding")
+    assert "cluster keep" not in cure and "follow the advice there" in cure
+    upstream.kill()
+    check_serve(restored, b"saved")
+
+
+def test_a_kept_recovery_reports_split_brain_before_its_first_write(clusters):
+    cluster = clusters("ours", flags=LENIENT)
+    first, old = cluster.members[0], grow(cluster)
+    first.put(b"k", b"shared")
+    cluster.same_hash()
+    kill(cluster.members)
+    first.flags.append(FORCE)
+    first.start()
+    spawn(old)
+    wait_fenced(first)
+    keep([first], "--yes")
+    until(lambda: old[0].put(b"k", b"later"), old[0].log)
+    until(lambda: first.metric("etcd_swift_split_brain") == 1, first.log)
+    check_serve([first], b"shared")
+    check_serve(old, b"later")
 
 
 def test_the_log_does_not_offer_the_command_to_a_member_that_would_refuse_it(three, tmp_path):

@@ -9,6 +9,7 @@ extension Evidence {
         return others.map { meeting in
             var rival = Sitepb.Rival()
             rival.fingerprint = own.mark(ofRival: meeting.peer)
+            rival.voterMark = own.voterMark(ofRival: meeting.peer)
             rival.address = meeting.encounter.address.map { String($0.prefix(200)) } ?? "member \(meeting.peer.id.hex)"
             rival.hasTakenOver = meeting.peer.hasTakenOver(from: own)
             rival.requiresLogin = meeting.peer.requiresLogin
@@ -16,14 +17,14 @@ extension Evidence {
         }
     }
 
+    func isOverruled(_ meeting: Meeting) -> Bool {
+        meeting.dial.showsOtherHistory && own.marks(fitting: meeting.peer).contains(where: standing.overruledRivals.contains)
+    }
+
     /// The input of the rules. Split brain is still reported from the full evidence.
     var withoutOverruledRivals: Evidence {
         guard !standing.overruledRivals.isEmpty else { return self }
-        func isHeard(_ meeting: Meeting) -> Bool {
-            let isOverruled: Bool =
-                meeting.dial.showsOtherHistory && own.marks(fitting: meeting.peer).contains(where: standing.overruledRivals.contains)
-            return !isOverruled || meeting.peer.hasTakenOver(from: own)
-        }
+        func isHeard(_ meeting: Meeting) -> Bool { !isOverruled(meeting) || meeting.peer.hasTakenOver(from: own) }
         return Evidence(
             standing: standing, callers: callers.filter(isHeard), answers: answers.filter(isHeard), lastAnswers: lastAnswers,
             contradictions: contradictions, isJoiningServingPeers: isJoiningServingPeers,
@@ -49,17 +50,31 @@ extension MemberHistory {
         return fingerprint ^ voter.rawValue
     }
 
+    /// Upstream members tell no fingerprint, so only a voter connects them with the other members of their history. The mark is inverted if it is
+    /// meant for upstream members, because two restores with different fingerprints may have the same voters.
+    fileprivate func voterMark(ofRival peer: MemberHistory) -> UInt64 {
+        // An upstream member lists its voters only when it has been asked.
+        guard let voter = (peer.voters.isEmpty ? [peer.id] : peer.voters).subtracting(voters).min() else { return 0 }
+        return peer.program == .upstream ? voter.rawValue : ~voter.rawValue
+    }
+
     /// The marks that this member may have stored for the peer's history, which may have removed the voter since.
     package func marks(fitting peer: MemberHistory) -> [UInt64] {
-        guard peer.fingerprint == fingerprint else { return [peer.fingerprint] }
         let formerVoters: Set<MemberID> = (peer.removed ?? []).filter { !lists($0) && !hasRemoved($0) }
-        return [fingerprint] + peer.voters.union(formerVoters).map { fingerprint ^ $0.rawValue }
+        let ids: [UInt64] = peer.voters.union(formerVoters).map(\.rawValue)
+        let marks: [UInt64] = [peer.fingerprint] + (peer.fingerprint == fingerprint ? ids.map { fingerprint ^ $0 } : [])
+        if peer.program == .upstream { return marks + ids.map { ~$0 } }
+        // A recovery may have been made with the same voters after the operator's choice.
+        return !peer.isRecovery || isLater(than: peer) ? marks + ids : marks
     }
 }
 
 extension [Sitepb.Rival] {
     /// Anybody can dial under any fingerprint.
     package static var storedMax: Int { 16 }
+
+    /// What a member stores when the operator overrules these rivals.
+    package var marks: [UInt64] { Set(map(\.fingerprint) + map(\.voterMark).filter { $0 != 0 }).ordered() }
 
     /// Adds the rivals that are not listed yet, and drops the oldest ones if there are too many.
     package func adding(_ found: [Sitepb.Rival]) -> [Sitepb.Rival] {

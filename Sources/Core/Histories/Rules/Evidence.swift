@@ -1,5 +1,4 @@
 import EtcdBase
-import EtcdWire
 
 /// The input of `HistoryRule`: the deciding member, and what its peers have said. `Disputes` collects it.
 package struct Evidence {
@@ -54,10 +53,12 @@ package struct Evidence {
         return Set(others + rejections.map(\.peer.id)).union(otherOrigins.keys).count
     }
 
-    /// The peers that serve another history while this member is in service.
+    /// The peers that serve another history while this member is in service. A recovery enters service only with its first write, but it already
+    /// serves reads beside the peers that the operator has overruled.
     package var splitBrain: [Encounter] {
-        guard own.isInService else { return [] }
-        return (answers + callers).filter { $0.dial.showsOtherHistory && $0.provesQuorum && $0.peer.isInService }.map(\.encounter)
+        let serving: [Meeting] = (answers + callers).filter { $0.dial.showsOtherHistory && $0.provesQuorum && $0.peer.isInService }
+        let servesReads: Bool = own.isProvisional && own.leader != nil
+        return serving.filter { own.isInService || (servesReads && isOverruled($0)) }.map(\.encounter)
     }
 
     /// Whether a starting member has heard enough to know if it has missed a recovery.

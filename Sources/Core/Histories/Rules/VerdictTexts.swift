@@ -23,7 +23,7 @@ package struct VerdictTexts {
 
     /// The advice to run `etcdctl cluster keep`. Empty if the command cannot help, because peers with this member's own history reject it.
     private func offeringKeep(after introduction: String) -> String {
-        switch evidence.verdict(overruling: evidence.rivals.map(\.fingerprint)) {
+        switch evidence.verdict(overruling: evidence.rivals.marks) {
         case .goOn, .wait(.restoredDifferently): "\(introduction) run \(keepCommand)"
         default: ""
         }

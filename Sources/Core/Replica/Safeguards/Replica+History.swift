@@ -78,6 +78,10 @@ extension Replica {
 
     /// `etcdctl cluster keep`
     mutating func keepOwnHistory(_ request: Sitepb.SiteRequest, into effects: inout Effects) throws(CallError) -> Sitepb.SiteResponse {
+        guard !waitsForRaisedRevision else {
+            let reason: String = "an upstream member has another revision than this restored member, which cannot be overruled"
+            throw .site("\(reason). Follow the advice in this member's log", mayPass: false)
+        }
         var kept = try history.keepOwn(request, historyFacts, now: now)
         kept.response.state = ownState
         guard !kept.decisions.isEmpty else { return kept.response }

@@ -281,7 +281,7 @@ package struct HistoryWatch {
         response.history = rule.own.report
         response.rivals = rule.rivals
         response.text = facts.fence.isActive ? "is fenced" : isDiverged ? "waits" : "is not fenced"
-        response.done = !isStopped && rule.rivals.allSatisfy { record.overruledRivals.contains($0.fingerprint) }
+        response.done = !isStopped && rule.rivals.marks.allSatisfy(record.overruledRivals.contains)
         guard !response.done else { return (response, []) }
         try rule.checkOutcome(evidence)
         guard !request.dryRun else { return (response, []) }
@@ -291,7 +291,7 @@ package struct HistoryWatch {
     }
 
     private mutating func overrule(_ rivals: [Sitepb.Rival]) -> [HistoryDecision] {
-        let added: [UInt64] = Set(rivals.map(\.fingerprint)).ordered()
+        let added: [UInt64] = rivals.marks
         let earlier: [UInt64] = record.overruledRivals.filter { !added.contains($0) }
         record.overruledRivals = (earlier + added).suffix([Sitepb.Rival].storedMax)
         isOpen = true

@@ -1,4 +1,3 @@
-import EtcdBase
 import EtcdWire
 import Histories
 import StateMachine
@@ -22,7 +21,7 @@ struct KeepRule {
             // The member has applied its whole log, which only a single voter may do without asking its peers.
             guard own.isOnlyVoter else { throw .site("this member cannot rejoin its peers. \(Self.forceAdvice)", mayPass: false) }
         }
-        switch evidence.verdict(overruling: rivals.map(\.fingerprint)) {
+        switch evidence.verdict(overruling: rivals.marks) {
         case .goOn: break
         case .wait(.restoredDifferently):
             let advice: String = "If other members have the same data, start them. Otherwise this member must continue alone. \(Self.forceAdvice)"

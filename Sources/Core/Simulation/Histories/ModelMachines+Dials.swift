@@ -38,7 +38,8 @@ extension ModelMachines {
         var standing = Standing(own)
         standing.isLeaderless = own.leader == nil
         standing.rivals = disk.rivals
-        standing.overruledRivals = disk.overruledRivals
+        // As in `ForceCheck`, the operator's choice hides no peer from a forced start.
+        standing.overruledRivals = own.isForcing ? [] : disk.overruledRivals
         standing.supersededAt = disk.supersededAt
         standing.isFlagLeftOver = disk.hadForceFlag
         return disputes.evidence(for: standing, now: end)
@@ -88,7 +89,7 @@ extension ModelMachines {
         }
         if disk.facts.isFenced {
             let stored: [UInt64] = disks[address]?.facts.isFenced == true ? disk.fencedBy : []
-            disk.fencedBy = Set(stored + (earlier.evidence(at: address)?.rivals.map(\.fingerprint) ?? [])).ordered()
+            disk.fencedBy = Set(stored + (earlier.evidence(at: address)?.rivals.marks ?? [])).ordered()
         }
         disks[address] = disk
         if verdict != .goOn || quorum(of: address).isEmpty { inService.remove(address) }

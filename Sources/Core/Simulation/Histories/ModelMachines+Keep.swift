@@ -15,7 +15,7 @@ extension ModelMachines {
 
     private func keptDisk(at address: Int) -> Disk? {
         guard var disk = disks[address], disk.facts.program == .current, let evidence = evidence(at: address) else { return nil }
-        let rivals: [UInt64] = disk.fencedBy + evidence.rivals.map(\.fingerprint)
+        let rivals: [UInt64] = disk.fencedBy + evidence.rivals.marks
         guard !rivals.isEmpty, evidence.verdict(overruling: rivals) == .goOn else { return nil }
         let others: [Disk] = (disks + [original]).compactMap(\.self).filter { $0.history != disk.history }
         disk.keptAgainst.formUnion(

@@ -175,11 +175,15 @@ private final class Printed: Sendable {
                 """)
     }
 
-    @Test(arguments: [["help", "get"], ["help", "--endpoints", "x:1", "get"], ["help", "get", "-w", "json"]])
+    @Test(arguments: [
+        ["help", "get"], ["help", "--endpoints", "x:1", "get"], ["help", "get", "-w", "json"], ["--endpoints", "x:1", "help", "get"],
+    ])
     func `help accepts the flags of all commands`(_ arguments: [String]) {
         #expect(run(arguments).output == run(["get", "--help"]).output)
         #expect(run(arguments).errors.isEmpty)
     }
+
+    @Test func `help is a topic too`() { #expect(run(["help", "help"]).output.contains("Show the help of a command")) }
 
     @Test func `an unknown help topic is named without the flags around it`() {
         #expect(

@@ -68,7 +68,13 @@ struct CommandParser {
         return parsed
     }
 
-    /// Parses the words after `help`.
+    /// The other words, if the command is `help`. Flags may stand before it.
+    func withoutHelp(_ words: [String]) -> [String]? {
+        guard words.contains("help"), let position = firstWordPosition(words, known: CommandFlags(Self.flags(of: [tool]).own)) else { return nil }
+        return words[position] == "help" ? Array(words[..<position] + words[(position + 1)...]) : nil
+    }
+
+    /// Parses the words beside `help`.
     func parseHelp(_ words: [String]) -> Parsed {
         let chain = [tool, Command("help", arguments: "[command]", Self.helpSummary)]
         let flags = CommandParser.flags(of: chain)

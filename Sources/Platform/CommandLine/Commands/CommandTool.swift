@@ -37,7 +37,7 @@ package struct CommandTool: Sendable {
     }
 
     private func select(_ arguments: [String]) -> Int32 {
-        if arguments.first == "help", !separatesFlags { return help(Array(arguments.dropFirst())) }
+        if !separatesFlags, let words = CommandParser(tool: root).withoutHelp(arguments) { return help(words) }
         let parsed = separatesFlags ? SeparateFlagsParser(tool: root).parse(arguments) : CommandParser(tool: root).parse(arguments)
         if let failure = parsed.failure { return fail(failure, parsed.chain) }
         if parsed.wantsVersion {
@@ -76,7 +76,7 @@ package struct CommandTool: Sendable {
         if let failure = parsed.failure { return fail(failure, parsed.chain) }
         var chain = [root]
         for word in parsed.arguments {
-            guard let next = chain[chain.count - 1].subcommand(word) else {
+            guard let next = chain.count == 1 && word == "help" ? parsed.command : chain[chain.count - 1].subcommand(word) else {
                 printError("Unknown help topic [\(parsed.arguments.map { "`\($0)`" }.joined(separator: " "))]\n")
                 showUsage([root])
                 return 1

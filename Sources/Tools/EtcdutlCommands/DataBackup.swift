@@ -42,7 +42,7 @@ package struct DataBackup {
         }
         try ReaderProcess.avoidIDOfMember(in: directory)
         let source = try MemberFiles(directory, log: log)
-        do {
+        try reported {
             if try Files.kind(target + "/member") != nil { throw ToolError("\(target)/member exists; name an empty directory as --backup-dir") }
             if !targetLog.isEmpty, try WALReader.exists(targetLog) {
                 throw ToolError("there is a log in \(targetLog); name an empty directory as --backup-wal-dir")
@@ -57,7 +57,7 @@ package struct DataBackup {
             try Files.syncDirectory(building)
             try Files.rename(building, to: target + "/member")
             try Files.syncDirectory(target)
-        } catch let error as ToolError { throw error } catch { throw ToolError("\(error)") }
+        }
     }
 
     private func copyRepeatedly(_ source: MemberFiles) throws {
@@ -89,6 +89,11 @@ package struct DataBackup {
             v2 = try MemberFiles.v2Store(recovered.snapshot)
             // The members stand in a `.snap` file. The first entry of a log is about members in any case, and is not needed.
             if base.index == .zero, let first = recovered.log.entries.first { base = WALSnapshot(index: first.index, term: first.term) }
+            // The log is needed for its v2 keys alone.
+            let hasV2Keys: Bool = recovered.log.entries.contains { if case .v2Keys = EntryContent($0) { true } else { false } }
+            if source.database != nil, !hasV2Keys, backend.appliedIndex > base.index {
+                base = WALSnapshot(index: backend.appliedIndex, term: backend.appliedTerm)
+            }
         }
         guard base.index > .zero else { throw ToolError("the log in \(source.log) is empty: there is nothing to copy yet") }
         let place = MemberRecord(
@@ -162,11 +167,7 @@ package struct DataBackup {
 
     /// Each commit of bbolt ends with one of the first two pages. Until then it writes only to pages that the last commit does not use.
     private func copyBetweenCommits(_ bolt: String, to copy: String) throws {
-        func firstPages() throws -> [UInt8] {
-            var bytes = ByteBuffer()
-            try FileDescriptor(bolt).read(128 << 10, at: 0, into: &bytes)
-            return bytes.span.array
-        }
+        func firstPages() throws -> [UInt8] { try FileDescriptor(bolt).bytes(128 << 10, at: 0) }
         let before: [UInt8] = try firstPages()
         try Files.copy(bolt, to: copy)
         guard try firstPages() == before else { throw Overtaken() }

@@ -113,6 +113,21 @@ def test_a_copy_uses_no_revision_a_second_time(kind, target):
         assert tree(new) == tree(old)
 
 
+@pytest.mark.parametrize("target", [OURS, OFFICIAL], ids=["to-ours", "to-official"])
+def test_a_copy_has_no_log_entries_that_its_database_already_has(target):
+    with Server(paths.OURS).start() as old, contextlib.closing(Client(old.address)) as client, server(target) as new:
+        fill(client)
+        client.call("Put", key=b"long", value=b"a value " * 1000)
+        before = client.call("Range", key=b"\0", range_end=b"\0").kvs
+        old.stop()
+        utl("backup", "--data-dir", old.data, "--backup-dir", new.data, "--with-v3")
+        [segment] = (new.data / "member/wal").glob("*.wal")
+        assert b"a value " not in segment.read_bytes()
+        new.flags = [*target[1], "--force-new-cluster"]
+        with contextlib.closing(Client(new.start().address)) as copy:
+            assert copy.call("Range", key=b"\0", range_end=b"\0").kvs == before
+
+
 def test_the_v3_keys_are_left_out_only_on_request():
     with server(OURS) as old, server(OURS) as new:
         old.start()

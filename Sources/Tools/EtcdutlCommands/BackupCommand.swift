@@ -1,5 +1,4 @@
 import CommandLine
-import EtcdSystem
 import Offline
 
 /// `etcdutl backup`.

@@ -29,12 +29,10 @@ enum CertificatesCommand {
             CommandFlag("days", nil, .uint, "365", "how long new certificates are valid"),
         ]
     ) { input in
-        ToolError.reporting { () throws(ToolError) in
-            do throws(TLSError) { try make(input) } catch { throw ToolError("\(error)") }
-        }
+        ToolError.reporting { () throws(ToolError) in try reported { try make(input) } }
     }
 
-    private static func make(_ input: CommandInput) throws(TLSError) {
+    private static func make(_ input: CommandInput) throws {
         let flags = input.flags
         let (directory, clients, days) = (flags.text("dir"), flags.list("clients"), flags.uint("days"))
         guard (1...36_500).contains(days) else { throw TLSError("--days has to be from 1 to 36500; it is \(days)") }
@@ -61,10 +59,8 @@ enum CertificatesCommand {
     }
 
     /// The files that the names lead to, so that no link, FIFO or device is replaced.
-    private static func followed(_ identity: TLSSettings.Identity) throws(TLSError) -> TLSSettings.Identity {
-        do throws(OutputFailure) {
-            return TLSSettings.Identity(
-                certificateFile: try OutputPlace.ordinaryFile(identity.certificateFile), keyFile: try OutputPlace.ordinaryFile(identity.keyFile))
-        } catch { throw TLSError("\(error)") }
+    private static func followed(_ identity: TLSSettings.Identity) throws(OutputFailure) -> TLSSettings.Identity {
+        TLSSettings.Identity(
+            certificateFile: try OutputPlace.ordinaryFile(identity.certificateFile), keyFile: try OutputPlace.ordinaryFile(identity.keyFile))
     }
 }

@@ -1,7 +1,6 @@
 import CommandLine
 import DataFiles
 import EtcdBase
-import EtcdSystem
 import Offline
 import Storage
 import StoreV2

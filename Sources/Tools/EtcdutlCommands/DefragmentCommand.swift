@@ -20,7 +20,7 @@ enum DefragmentCommand {
     }
 
     static func run(_ member: borrowing StoppedMember) throws(ToolError) {
-        do { try defragment(member) } catch let error as ToolError { throw error } catch { throw ToolError("\(error)") }
+        try reported { try defragment(member) }
     }
 
     private static func defragment(_ member: borrowing StoppedMember) throws {

@@ -1,8 +1,5 @@
 import CommandLine
-import EtcdBase
-import EtcdSystem
 import Glibc
-import Offline
 
 /// `etcdutl`: works on data directories and snapshot files, never on a running member. It never changes a snapshot file.
 ///

@@ -34,9 +34,7 @@ enum MigrateCommand {
             _ = try ReportFormat(input)
             let target = try target(input.flags.text("target-version"))
             let member = try StoppedMember(input.flags.text("data-dir"), log: input.flags.text("wal-dir"), timeout: input.flags.duration("timeout"))
-            do { try migrate(member, to: target, isForced: input.flags.bool("force")) } catch let error as ToolError { throw error } catch {
-                throw ToolError("\(error)")
-            }
+            try reported { try migrate(member, to: target, isForced: input.flags.bool("force")) }
         }
     }
 

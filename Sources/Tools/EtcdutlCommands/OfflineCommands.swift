@@ -1,6 +1,5 @@
 import CommandLine
 import EtcdBase
-import EtcdSystem
 import Offline
 
 /// The commands of `etcdutl` that `etcdctl` has too in release 3.5, where most scripts call them.

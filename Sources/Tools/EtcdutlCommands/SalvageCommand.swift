@@ -33,8 +33,7 @@ enum SalvageCommand {
             _ = try ReportFormat(input)
             guard input.arguments.count == 1 else { throw ToolError("snapshot salvage requires exactly one argument", status: 128) }
             let name = input.arguments[0]
-            let place: OutputPlace
-            do throws(OutputFailure) { place = try OutputPlace(name) } catch { throw ToolError("\(error)") }
+            let place: OutputPlace = try reported { try OutputPlace(name) }
             let (directory, log): (String, String) = (input.flags.text("data-dir"), input.flags.text("wal-dir"))
             if LostDatabaseFiles.candidates(in: directory + "/member/snap").isEmpty { _ = try StoppedMember(directory, input.flags) }
             let lock: FileDescriptor = try StoppedMember.keepStopped(directory, timeout: input.flags.duration("timeout"))
@@ -43,13 +42,12 @@ enum SalvageCommand {
             if let bolt = member.database, bolt.hasSuffix("/db"), (try? BoltReader(unverified: bolt))?.checkpointMark == nil {
                 throw ToolError("upstream etcd has written the newest database, \(bolt). Use etcdutl snapshot restore \(directory)")
             }
-            let report: SalvageReport
-            do {
+            let report: SalvageReport = try reported {
                 switch place {
-                case .file(let path): report = try salvage(member, to: path)
-                case .pipe(let pipe): report = try salvage(member, into: pipe)
+                case .file(let path): try salvage(member, to: path)
+                case .pipe(let pipe): try salvage(member, into: pipe)
                 }
-            } catch let error as ToolError { throw error } catch { throw ToolError("\(error)") }
+            }
             let print = place.isStandardOutput ? StandardStreams.error : StandardStreams.output
             print("Saved \(report.changes) changes up to revision \(report.lastRevision) in \(name)\n")
             for line in warnings(report) { StandardStreams.error("Warning: \(line)\n") }
@@ -90,27 +88,17 @@ enum SalvageCommand {
         let report = try salvage(member, to: path)
         let file = try FileDescriptor(path)
         try Files.remove(path)
-        var buffer = ByteBuffer(capacity: 1 << 20)
-        for offset in stride(from: 0, to: try file.size(), by: 1 << 20) {
-            buffer.removeAll(keepingCapacity: true)
-            try file.read(1 << 20, at: offset, into: &buffer)
-            try pipe.append(buffer.span)
-        }
+        try file.forEachPiece { piece, _ in try pipe.append(piece) }
         try pipe.finish()
         return report
     }
 
     /// As `snapshot save` does, so that a restore can tell whether the file is whole.
-    private static func appendDigest(to path: String) throws(FileError) {
+    private static func appendDigest(to path: String) throws {
         let file = try FileDescriptor(path, .write)
         let bytes = try file.size()
         var digest = SHA256()
-        var buffer = ByteBuffer(capacity: 1 << 20)
-        for offset in stride(from: 0, to: bytes, by: 1 << 20) {
-            buffer.removeAll(keepingCapacity: true)
-            try file.read(min(1 << 20, bytes - offset), at: offset, into: &buffer)
-            digest.update(buffer.span)
-        }
+        try file.forEachPiece { piece, _ in digest.update(piece) }
         try file.write(digest.finalize().rawSpan, at: bytes)
         try file.sync()
     }

@@ -14,17 +14,14 @@ package struct StoppedMember {
     package init(_ path: String, log: String = "", timeout: Interval) throws(ToolError) {
         database = "\(path)/member/snap/lmdb"
         let current: String? = DatabaseChoice.current(in: path + "/member/snap", log: log.isEmpty ? path + "/member/wal" : log)
-        guard try Self.isFile(database), current ?? database == database else {
-            if try Self.isFile("\(path)/member/snap/db") {
+        func isFile(_ path: String) throws(ToolError) -> Bool { try reported { try Files.kind(path) == .file } }
+        guard try isFile(database), current ?? database == database else {
+            if try isFile("\(path)/member/snap/db") {
                 throw ToolError("\(path) is the data directory of a Go etcd; use the etcdutl that came with it")
             }
             throw ToolError("there is no database \(database): \(path) is not the data directory of a member")
         }
         directory = try Self.lock(path, log: log, timeout: timeout)
-    }
-
-    private static func isFile(_ path: String) throws(ToolError) -> Bool {
-        do throws(FileError) { return try Files.kind(path) == .file } catch { throw ToolError("\(error)") }
     }
 
     /// Only takes the lock, for a directory on which no member would start.

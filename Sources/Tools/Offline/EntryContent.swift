@@ -1,7 +1,6 @@
 import EtcdBase
 import EtcdWire
 import StateMachine
-import Storage
 import StoreV2
 
 /// What a log entry is about.

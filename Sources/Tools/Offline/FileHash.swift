@@ -18,13 +18,13 @@ package struct FileHash {
     /// `revision` 0 means the last one.
     package init(of path: String, revision requested: Int64) throws(ToolError) {
         revision = requested == 0 ? .max : requested
-        do throws(BoltError) {
+        do {
             let reader = try BoltReader(path)
             let buckets = try reader.buckets()
             guard let rows = buckets.first(where: { $0.text == Bucket.key.name }) else {
                 throw BoltError.missingBucket(path: path, name: Bucket.key.name)
             }
-            if let meta = buckets.first(where: { $0.text == Bucket.meta.name }) { try readCompaction(reader.cursor(over: meta)) }
+            compactRevision = MetaKey.finishedCompactRevision.revision(in: try reader.entries(of: .meta)) ?? -1
             try findLast(reader.cursor(over: rows), reader)
             latest = max(latest, compactRevision)
             if requested == 0 { revision = latest }
@@ -35,15 +35,6 @@ package struct FileHash {
         }
         if requested > latest { throw ToolError("mvcc: required revision is a future revision") }
         if requested > 0, requested < compactRevision { throw ToolError("mvcc: required revision has been compacted") }
-    }
-
-    private mutating func readCompaction(_ cursor: consuming BoltCursor) throws(BoltError) {
-        while try cursor.next() {
-            guard String(decoding: cursor.key.array, as: UTF8.self) == "finishedCompactRev",
-                let (revision, _) = RevisionKey.decode(cursor.value)
-            else { continue }
-            compactRevision = revision.main
-        }
     }
 
     private mutating func findLast(_ cursor: consuming BoltCursor, _ reader: BoltReader) throws(BoltError) {

@@ -3,7 +3,6 @@ import EtcdBase
 import EtcdSystem
 import StateMachine
 import Storage
-import StoreV2
 import TextFormats
 
 /// The entries of a member's log that its database lacks. Decides whether they continue that database, and says what is left out.

@@ -1,4 +1,5 @@
 import EtcdBase
+import EtcdSystem
 import Glibc
 
 /// Paths as users write them.
@@ -14,19 +15,12 @@ package enum PathText {
         func parts(_ path: String) -> [Substring] {
             let all: [Substring] = absolute(path).split(separator: "/")
             for count in all.indices.reversed() {
-                guard let real = resolved("/" + all[...count].joined(separator: "/")) else { continue }
+                guard let real = Files.resolved("/" + all[...count].joined(separator: "/")) else { continue }
                 return real.split(separator: "/") + all[count...].dropFirst()
             }
             return all
         }
         return parts(path).starts(with: parts(folder))
-    }
-
-    /// Without links; nil if there is no such file.
-    static func resolved(_ path: String) -> String? {
-        guard let text = unsafe realpath(path, nil) else { return nil }
-        defer { unsafe free(text) }
-        return unsafe String(cString: text)
     }
 
     private static var workingDirectory: String {

@@ -41,9 +41,8 @@ package final class PortableSnapshot {
     }
 
     private static func isOurDatabase(_ file: String) throws -> Bool {
-        var start = ByteBuffer()
-        try FileDescriptor(file).read(4096, at: 0, into: &start)
-        return Engine.isStore(beginningWith: start.span)
+        let start: [UInt8] = try FileDescriptor(file).bytes(4096, at: 0)
+        return Engine.isStore(beginningWith: start.rawSpan)
     }
 
     /// By way of a copy: opening a database makes a file beside it, and converts one of an earlier format.

@@ -1,5 +1,4 @@
 import EtcdBase
-import EtcdSystem
 import EtcdWire
 import Membership
 import StateMachine

@@ -10,8 +10,8 @@ package struct SnapshotInput: ~Copyable {
     package let bytes: Int
 
     package init(_ path: String) throws(ToolError) {
-        let file = try Self.reporting { () throws(FileError) in try FileDescriptor(path) }
-        let bytes = try Self.size(file)
+        let file = try Self.open(path)
+        let bytes = try reported { try file.size() }
         guard bytes > 0 else { throw ToolError("\(path) is empty: not a snapshot") }
         self.init(path: path, file: file, bytes: bytes)
     }
@@ -22,12 +22,8 @@ package struct SnapshotInput: ~Copyable {
         self.bytes = bytes
     }
 
-    private static func size(_ file: borrowing FileDescriptor) throws(ToolError) -> Int {
-        do throws(FileError) { return try file.size() } catch { throw ToolError("\(error)") }
-    }
-
-    private static func reporting(_ open: () throws(FileError) -> FileDescriptor) throws(ToolError) -> FileDescriptor {
-        do throws(FileError) { return try open() } catch {
+    private static func open(_ path: String) throws(ToolError) -> FileDescriptor {
+        do throws(FileError) { return try FileDescriptor(path) } catch {
             throw error.isNotFound ? ToolError("stat \(error.path): no such file or directory") : ToolError("\(error)")
         }
     }
@@ -36,7 +32,7 @@ package struct SnapshotInput: ~Copyable {
 
     /// Compares the digest of a snapshot with the bytes before it. `progress` receives the number of bytes read so far, and returns whether to go on.
     package static func checkDigest(of file: borrowing FileDescriptor, _ progress: (Int) -> Bool) throws(ToolError) {
-        let bytes = try size(file)
+        let bytes = try reported { try file.size() }
         try checkHasDigest(bytes, path: file.path)
         let end = bytes - SHA256.byteCount
         var digest = SHA256()
@@ -52,9 +48,7 @@ package struct SnapshotInput: ~Copyable {
                 position += count
                 guard progress(position) else { return }
             }
-            buffer.removeAll()
-            try file.read(SHA256.byteCount, at: end, into: &buffer)
-            expected = buffer.span.array
+            expected = try file.bytes(SHA256.byteCount, at: end)
         } catch {
             throw ToolError("\(error)")
         }

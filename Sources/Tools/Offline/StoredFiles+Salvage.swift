@@ -39,12 +39,7 @@ extension StoredFiles {
         let folder: String = Files.directory(of: path)
         guard tail.isNeeded, let replayed = try tail.apply(to: path, isLMDB: false, in: folder, workingIn: folder) else { return tail.findings }
         let file: FileDescriptor = try FileDescriptor(path, [.write, .truncate])
-        var buffer: ByteBuffer = ByteBuffer(capacity: 1 << 20)
-        for offset in stride(from: 0, to: try replayed.file.size(), by: 1 << 20) {
-            buffer.removeAll()
-            try replayed.file.read(1 << 20, at: offset, into: &buffer)
-            try file.write(buffer.span, at: offset)
-        }
+        try replayed.file.forEachPiece { try file.write($0, at: $1) }
         return tail.findings
     }
 }

@@ -1,5 +1,4 @@
 import CommandLine
-import EtcdBase
 import EtcdSystem
 
 /// A file for a copy of a user's data, which is there as long as this object.

@@ -1,6 +1,5 @@
 import Archives
 import CommandLine
-import EtcdBase
 import EtcdSystem
 import TextFormats
 
@@ -32,16 +31,12 @@ package final class UnpackedFile {
     package func naming(_ message: String) -> String { copy?.naming(original, in: message) ?? message }
 
     private static func head(of path: String) -> [UInt8] {
-        var head = ByteBuffer()
-        if (try? Files.kind(path)) == .file { _ = try? FileDescriptor(path).read(ForeignFormat.headBytes, at: 0, into: &head) }
-        return head.span.array
+        guard (try? Files.kind(path)) == .file else { return [] }
+        return (try? FileDescriptor(path).bytes(ForeignFormat.headBytes, at: 0)) ?? []
     }
 
     private static func unpack(_ path: String, _ identityPath: String, _ scratch: String?) throws(ToolError) -> TemporaryCopy {
-        let unpacking: Unpacking
-        do { unpacking = Unpacking(identities: identityPath.isEmpty ? [] : try AgeIdentity.load(path: identityPath)) } catch {
-            throw ToolError("\(error)")
-        }
+        let unpacking: Unpacking = try reported { Unpacking(identities: identityPath.isEmpty ? [] : try AgeIdentity.load(path: identityPath)) }
         let folder = TemporaryCopy.folder(preferring: scratch)
         let advice = folder == scratch ? "" : "; TMPDIR names another place"
         func failure(_ error: FileError) -> ToolError { ToolError("\(path) cannot be unpacked in \(folder): \(error.reason)\(advice)") }

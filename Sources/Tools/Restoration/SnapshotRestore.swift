@@ -1,7 +1,6 @@
 import DataFiles
 import EtcdBase
 import EtcdSystem
-import EtcdWire
 import Histories
 import Membership
 import Offline
@@ -158,9 +157,8 @@ package struct SnapshotRestore {
 
     /// The member's first start completes the record.
     private func noteAncestors(of file: String) throws {
-        var bytes = ByteBuffer()
-        try FileDescriptor(file).read(BoltDescent.byteCount, at: BoltDescent.offset, into: &bytes)
-        guard let parent = BoltDescent.descent(in: bytes.span) else { return }
+        let note: [UInt8] = try FileDescriptor(file).bytes(BoltDescent.byteCount, at: BoltDescent.offset)
+        guard let parent = BoltDescent.descent(in: note.rawSpan) else { return }
         try DataDirectory.write(parent.child, inMember: isInPlace ? member : building)
     }
 

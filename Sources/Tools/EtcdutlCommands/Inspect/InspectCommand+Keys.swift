@@ -1,5 +1,4 @@
 import CommandLine
-import EtcdBase
 import Offline
 
 /// Keys, values and their history.

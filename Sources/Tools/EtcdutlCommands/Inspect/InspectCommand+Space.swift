@@ -1,5 +1,4 @@
 import CommandLine
-import EtcdBase
 import Offline
 import TextFormats
 

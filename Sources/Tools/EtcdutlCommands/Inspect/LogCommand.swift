@@ -1,7 +1,6 @@
 import CommandLine
 import EtcdBase
 import Offline
-import Storage
 import TextFormats
 
 /// `etcdutl log`: the entries of a member's log. `LoggedRequest` puts them into words.

@@ -1,7 +1,6 @@
 import EtcdBase
 import EtcdWire
 import Offline
-import Storage
 import StoreV2
 
 /// What a log entry asks for, in readable form (formats.md §2.7). Passwords, their hashes and tokens are hidden unless the user asks for them.

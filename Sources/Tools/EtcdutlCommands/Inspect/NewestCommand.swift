@@ -1,7 +1,6 @@
 import CommandLine
 import EtcdBase
 import Offline
-import Storage
 import TextFormats
 
 /// `etcdutl inspect newest`: which stopped member a new cluster should be made of. `Survivor` has the rules.

@@ -1,4 +1,3 @@
-import EtcdBase
 import Kubernetes
 import TextFormats
 

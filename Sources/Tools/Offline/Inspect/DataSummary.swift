@@ -1,4 +1,3 @@
-import DataFiles
 import EtcdBase
 import EtcdSystem
 import EtcdWire
@@ -31,33 +30,23 @@ package struct DataSummary {
 
     private mutating func read(_ path: String) throws {
         let database = try StoredDatabase(path, timeout: .zero)
-        var keys: Set<Int> = []
+        var keys: LiveKeys = LiveKeys()
         var latest: Int64 = max(1, try database.position().compactRevision)
         try database.scan(.key) { key, value, _ in
             guard let (row, isTombstone) = RevisionKey.decode(key) else { return }
             latest = max(latest, row.main)
-            guard let hash = try Self.hashOfKey(in: value) else { return }
-            if isTombstone { keys.remove(hash) } else { keys.insert(hash) }
+            let view = try Mvccpb.KeyValue.View(decoding: value)
+            // `--bump-revision` writes a row without a key.
+            if !view.key.isEmpty { keys.note(value.subscripted(view.key), isLive: !isTombstone) }
         }
         var found: [MemberRecord] = []
         try database.scan(.members) { _, value, _ in
             if let description = try? MemberDescription(json: value) { found.append(MemberRecord(description)) }
         }
-        var bytes = ByteBuffer()
-        try FileDescriptor(path).read(BoltOrigin.byteCount, at: BoltOrigin.offset, into: &bytes)
         revision = latest
         keyCount = keys.count
         members = found
-        origin = BoltOrigin.number(in: bytes.span)
-    }
-
-    /// Nil for the row without a key that `--bump-revision` writes.
-    private static func hashOfKey(in row: RawSpan) throws(WireError) -> Int? {
-        let view = try Mvccpb.KeyValue.View(decoding: row)
-        guard !view.key.isEmpty else { return nil }
-        var hasher = Hasher()
-        unsafe row.subscripted(view.key).withUnsafeBytes { unsafe hasher.combine(bytes: $0) }
-        return hasher.finalize()
+        origin = try BoltOrigin.number(inFile: path)
     }
 
     package var content: String {

@@ -1,5 +1,4 @@
 import EtcdBase
-import EtcdWire
 import Storage
 import StoreV2
 

@@ -35,8 +35,7 @@ package struct LogSurvey {
 
     /// Leaves out the segments that end before the index `from`, and passes over records with a wrong checksum before the entry `needlessThrough`.
     package init(_ directory: String, from: LogIndex = .zero, needlessThrough: LogIndex = .zero) throws(ToolError) {
-        let names: [WALSegmentName]
-        do { names = try Files.list(directory).compactMap { WALSegmentName(fileName: $0) }.ordered() } catch { throw ToolError("\(error)") }
+        let names: [WALSegmentName] = try reported { try Files.list(directory).compactMap { WALSegmentName(fileName: $0) }.ordered() }
         self.directory = directory
         segments = Array(names[(names.lastIndex { $0.index <= from } ?? 0)...])
         lastIndex = segments.first?.index.previous ?? .zero

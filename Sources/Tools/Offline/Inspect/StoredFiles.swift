@@ -29,7 +29,7 @@ package struct StoredFiles {
         do {
             switch try Files.kind(path) {
             case .file:
-                (database, member) = (path, Self.member(holding: PathText.absolute(path)) ?? PathText.resolved(path).flatMap(Self.member))
+                (database, member) = (path, Self.member(holding: PathText.absolute(path)) ?? Files.resolved(path).flatMap(Self.member))
             case .directory:
                 let names = try Files.list(path)
                 let isInside = names.contains { ["db", "lmdb"].contains($0) || $0.hasSuffix(".wal") }

@@ -1,4 +1,3 @@
-import EtcdBase
 import TextFormats
 
 /// Why a key or a prefix that a user has typed selects nothing.

@@ -17,14 +17,7 @@ extension StoredKeys {
     package func members() throws(ToolError) -> [MemberRecord] { try rows(.members) { MemberRecord(try MemberDescription(json: $1)) } }
 
     /// As in the response to MemberList.
-    package func listedMembers() throws(ToolError) -> [Etcdserverpb.Member] {
-        try members().map { member in
-            .with {
-                ($0.id, $0.name, $0.isLearner) = (member.id.rawValue, member.name, member.isLearner)
-                ($0.peerURLs, $0.clientURLs) = (member.peerURLs, member.clientURLs)
-            }
-        }
-    }
+    package func listedMembers() throws(ToolError) -> [Etcdserverpb.Member] { try members().map(\.listed) }
 
     package func memberIDs() throws(ToolError) -> [MemberID] { try members().map(\.id) }
 
@@ -71,4 +64,11 @@ extension StoredKeys {
 
     /// Why the keys may be older than what the member has acknowledged; nil for a snapshot, and if they are not.
     package var staleness: String? { findings.lack }
+}
+
+extension MemberRecord {
+    /// The fields that upstream etcd has too, as the client API lists them.
+    package var listed: Etcdserverpb.Member {
+        .with { ($0.id, $0.name, $0.isLearner, $0.peerURLs, $0.clientURLs) = (id.rawValue, name, isLearner, peerURLs, clientURLs) }
+    }
 }

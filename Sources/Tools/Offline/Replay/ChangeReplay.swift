@@ -56,9 +56,7 @@ package final class ChangeReplay {
             position = records.position
         }
         guard end > start else { return }
-        do throws(FileError) { try spool.write(file._extracting(unchecked: start, count: end - start), at: spoolBytes) } catch {
-            throw ToolError("\(error)")
-        }
+        try reported { try spool.write(file._extracting(unchecked: start, count: end - start), at: spoolBytes) }
         blockBytes.append(end - start)
         spoolBytes += end - start
     }

@@ -64,9 +64,7 @@ package final class ReplayedSnapshot {
         if rowsRead % 4096 == 0 { progress(rowsRead, isDropped.count * 3) }
     }
 
-    private func compaction(_ key: MetaKey) -> Int64 {
-        edited[Self.meta]?[key.bytes].flatMap { RevisionKey.decode($0.rawSpan)?.revision.main } ?? -1
-    }
+    private func compaction(_ key: MetaKey) -> Int64 { key.revision(in: edited[Self.meta] ?? [:]) ?? -1 }
 
     /// Marks the rows that the compaction removes (formats.md §4.5). Returns the leases that have keys at the last revision.
     private func survey(compactingTo wanted: Int64) throws -> Set<Int64> {

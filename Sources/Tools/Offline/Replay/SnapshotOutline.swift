@@ -1,6 +1,5 @@
 import EtcdBase
 import EtcdSystem
-import EtcdWire
 import Storage
 
 /// The few numbers by which a snapshot is compared with another one, or with recorded changes.
@@ -67,9 +66,7 @@ package struct SnapshotOutline: Sendable {
         do {
             let reader = try BoltReader(snapshot)
             let meta = try reader.entries(of: .meta)
-            let compacted =
-                [MetaKey.finishedCompactRevision, .scheduledCompactRevision]
-                .compactMap { key in meta[key.bytes].flatMap { RevisionKey.decode($0.rawSpan)?.revision.main } }.max() ?? 0
+            let compacted = [MetaKey.finishedCompactRevision, .scheduledCompactRevision].compactMap { $0.revision(in: meta) }.max() ?? 0
             var wanted = earlier.filter { $0 >= compacted }.ordered()[...]
             var (digest, keys, revision) = (KeyDigest(), [Int64: KeyDigest.Sum](), max(1, compacted))
             try reader.forEachEntry(of: Array(Bucket.key.name.utf8)) { key, value in
@@ -83,14 +80,16 @@ package struct SnapshotOutline: Sendable {
             self.init(revision: revision, appliedIndex: index, users: try reader.users(), keys: keys)
             oldestLastingRevision = digest.oldestLastingRevision ?? 0
             (oldestKeys, memberCount) = (digest.oldest(Self.oldestKeysMax), try reader.entries(of: .members).count)
-            var note: ByteBuffer = ByteBuffer()
-            try FileDescriptor(snapshot).read(BoltDescent.byteCount, at: BoltDescent.offset, into: &note)
-            hasDescent = BoltDescent.descent(in: note.span) != nil
-            note.removeAll()
-            try FileDescriptor(snapshot).read(BoltOrigin.byteCount, at: BoltOrigin.offset, into: &note)
-            origin = BoltOrigin.number(in: note.span)
+            let note: [UInt8] = try FileDescriptor(snapshot).bytes(BoltDescent.byteCount, at: BoltDescent.offset)
+            hasDescent = BoltDescent.descent(in: note.rawSpan) != nil
+            origin = try BoltOrigin.number(inFile: snapshot)
         } catch { throw ToolError("\(error)") }
     }
+}
+
+extension MetaKey {
+    /// The revision that this key has among the rows of the bucket `meta`.
+    func revision(in meta: [[UInt8]: [UInt8]]) -> Int64? { meta[bytes].flatMap { RevisionKey.decode($0.rawSpan)?.revision.main } }
 }
 
 extension BoltReader {

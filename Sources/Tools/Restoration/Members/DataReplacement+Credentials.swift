@@ -1,5 +1,3 @@
-import DataFiles
-import EtcdBase
 import EtcdSystem
 import MemberFlags
 import Offline

@@ -2,24 +2,11 @@ import EtcdBase
 import EtcdWire
 import Histories
 import Membership
-
-extension [Etcdserverpb.Member] {
-    init(_ members: [MemberRecord]) {
-        self = members.map { member in
-            var message = Etcdserverpb.Member()
-            message.id = member.id.rawValue
-            message.name = member.name
-            message.peerURLs = member.peerURLs
-            message.clientURLs = member.clientURLs
-            message.isLearner = member.isLearner
-            return message
-        }
-    }
-}
+import Offline
 
 extension MemberDirectories {
     /// `newestMembers`, as the client API lists members.
-    package var loggedMembers: [Etcdserverpb.Member]? { newestMembers.map { [Etcdserverpb.Member]($0) } }
+    package var loggedMembers: [Etcdserverpb.Member]? { newestMembers?.map(\.listed) }
 }
 
 extension Sitepb.SiteResponse {

@@ -64,9 +64,7 @@ package struct RejoiningData {
     }
 
     private func doubt(_ snapshot: String, _ membership: Membership, hasV2Store: Bool) throws(FileError) -> String? {
-        var bytes = ByteBuffer()
-        try FileDescriptor(snapshot).read(BoltOrigin.byteCount, at: BoltOrigin.offset, into: &bytes)
-        guard let origin = BoltOrigin.number(in: bytes.span) else { return "it does not say which member it was taken from" }
+        guard let origin = try BoltOrigin.number(inFile: snapshot) else { return "it does not say which member it was taken from" }
         guard directories.knows(origin: origin) else {
             return "it was taken before the last restore, or from a member that is gone or whose directory is not in --data-dirs"
         }

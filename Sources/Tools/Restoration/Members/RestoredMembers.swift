@@ -1,5 +1,4 @@
 import EtcdBase
-import EtcdSystem
 import MemberFlags
 import Membership
 import Offline

@@ -28,12 +28,29 @@ package struct Output: Sendable {
         case .simple: Terminal.print(simple())
         case .fields:
             guard let fields else { throw unsupported }
-            printFields(fields(), ids)
+            Terminal.print(withIdentifiers(fields(), ids))
         case .table:
             guard let table else { throw unsupported }
             Terminal.print(table().text)
-        case .json: printJSON(json?() ?? Output.json(message), ids)
-        case .protobuf: Terminal.print(protobuf?() ?? message.encoded().array)
+        case .json:
+            if let json { printJSON(json(), ids) } else { printJSON(ids) { $0.value(message) } }
+        case .protobuf:
+            let bytes: Bytes = protobuf.map { Bytes($0()) } ?? message.encoded()
+            StandardStreams.write(bytes.span, to: 1)
+        }
+        try StandardStreams.checkOutput()
+    }
+
+    /// Prints a response that may have many keys.
+    package func print<M: WireMessage>(_ message: M, json: ((inout JSONWriter) -> Void)? = nil, keys: (inout KeyPrinter) -> Void) throws(ExitError) {
+        if format == .simple || format == .fields {
+            var printer: KeyPrinter = KeyPrinter(self)
+            keys(&printer)
+            printer.flush()
+        } else if format == .json, let json {
+            printJSON(.members, json)
+        } else {
+            try print(message, simple: { [] })
         }
         try StandardStreams.checkOutput()
     }
@@ -42,15 +59,24 @@ package struct Output: Sendable {
     package func print(simple: () -> String, fields: () -> String, table: () -> TextTable, json: () -> [UInt8]) throws(ExitError) {
         switch format {
         case .simple: Terminal.print(simple())
-        case .fields: printFields(fields(), .members)
+        case .fields: Terminal.print(withIdentifiers(fields(), .members))
         case .table: Terminal.print(table().text)
         case .json: printJSON(json(), .members)
         case .protobuf: throw unsupported
         }
     }
 
-    private func printFields(_ text: String, _ ids: HexIdentifiers) {
-        Terminal.print(isHex && OutputVersion.current >= .v36 ? ids.rewrite(fields: text) : text)
+    var hasHexFields: Bool { isHex && OutputVersion.current >= .v36 }
+
+    func withIdentifiers(_ fields: String, _ ids: HexIdentifiers) -> String { hasHexFields ? ids.rewrite(fields: fields) : fields }
+
+    private func printJSON(_ ids: HexIdentifiers, _ write: (inout JSONWriter) -> Void) {
+        guard !isHex else { return printJSON(Self.json(write), ids) }
+        var writer: JSONWriter = JSONWriter(.go)
+        write(&writer)
+        writer.endLine()
+        let line: Bytes = writer.takePart()
+        StandardStreams.write(line.span, to: 1)
     }
 
     private func printJSON(_ json: [UInt8], _ ids: HexIdentifiers) { Terminal.print((isHex ? ids.rewrite(json) : json) + [UInt8(ascii: "\n")]) }
@@ -78,39 +104,10 @@ package struct Output: Sendable {
 
     // MARK: Pieces that several commands print
 
-    /// The lines for a key and its value. They are bytes, because keys and values need not be text.
-    package func pair(_ pair: Mvccpb.KeyValue, keyOnly: Bool = false, valueOnly: Bool = false) -> [UInt8] {
-        let feed = [UInt8(ascii: "\n")]
-        let key = isHex ? Array(GoText.hexBytes(pair.key).utf8) : pair.key
-        let value = isHex ? Array(GoText.hexBytes(pair.value).utf8) : pair.value
-        if valueOnly { return value + feed }
-        return key + feed + (keyOnly ? [] : value) + feed
-    }
-
-    package func pairs(_ pairs: [Mvccpb.KeyValue], keyOnly: Bool = false, valueOnly: Bool = false) -> [UInt8] {
-        var text: [UInt8] = []
-        for item in pairs { text += pair(item, keyOnly: keyOnly, valueOnly: valueOnly) }
-        return text
-    }
-
-    package static func fields(_ prefix: String, _ pairs: [Mvccpb.KeyValue]) -> String { pairs.map { fields(prefix, $0) }.joined() }
-
     package static func fields(_ header: Etcdserverpb.ResponseHeader?) -> String {
         let header = header ?? .init()
         let revision = header.revision > 0 || OutputVersion.current == .v35 ? "\"Revision\" : \(header.revision)\n" : ""
         return "\"ClusterID\" : \(header.clusterID)\n\"MemberID\" : \(header.memberID)\n\(revision)\"RaftTerm\" : \(header.raftTerm)\n"
-    }
-
-    package static func fields(_ prefix: String, _ pair: Mvccpb.KeyValue) -> String {
-        """
-        "\(prefix)Key" : \(GoText.quote(pair.key))
-        "\(prefix)CreateRevision" : \(pair.createRevision)
-        "\(prefix)ModRevision" : \(pair.modRevision)
-        "\(prefix)Version" : \(pair.version)
-        "\(prefix)Value" : \(GoText.quote(pair.value))
-        "\(prefix)Lease" : \(pair.lease)
-
-        """
     }
 
     /// Writes the header's fields into an object that is already open, without those that are zero.

@@ -25,8 +25,11 @@ package enum StandardStreams {
 
     /// False if the stream takes no more: the reader has closed its end, or the disk is full.
     @discardableResult
-    package static func write(_ bytes: [UInt8], to descriptor: Int32) -> Bool {
-        let code = unsafe OutputPipe.write(bytes.span.bytes, to: descriptor)
+    package static func write(_ bytes: [UInt8], to descriptor: Int32) -> Bool { unsafe write(bytes.span.bytes, to: descriptor) }
+
+    @discardableResult
+    package static func write(_ bytes: RawSpan, to descriptor: Int32) -> Bool {
+        let code = OutputPipe.write(bytes, to: descriptor)
         if code != 0, descriptor == 1 { _ = outputCode.compareExchange(expected: 0, desired: code, ordering: .relaxed) }
         return code == 0
     }
@@ -48,22 +51,24 @@ package enum StandardStreams {
         return bytes
     }
 
-    /// The next part of standard input; empty at its end, and only there.
-    package static func readPiece(bytesMax: Int = 1 << 16) throws(ExitError) -> [UInt8] {
+    /// The next part of standard input, or of another file that may be a pipe; empty at its end, and only there.
+    package static func readPiece(of descriptor: Int32 = 0, named name: String = "standard input", bytesMax: Int = 1 << 16) throws(ExitError)
+        -> [UInt8]
+    {
         var buffer = [UInt8](repeating: 0, count: bytesMax)
         while true {
-            let count = unsafe buffer.withUnsafeMutableBytes { unsafe read(0, $0.baseAddress, $0.count) }
+            let count = unsafe buffer.withUnsafeMutableBytes { unsafe read(descriptor, $0.baseAddress, $0.count) }
             if count >= 0 { return Array(buffer[..<count]) }
             let code = errno
-            guard code == EINTR || code == EAGAIN else { throw .input(FileError("read", "standard input", code: code).description) }
+            guard code == EINTR || code == EAGAIN else { throw .input(FileError("read", name, code: code).description) }
             // Another process may have made the stream one that does not wait.
-            _ = hasInput(withinMilliseconds: -1)
+            _ = hasInput(descriptor, withinMilliseconds: -1)
         }
     }
 
-    /// Whether a read of standard input would return at once. A negative time has no end.
-    package static func hasInput(withinMilliseconds time: Int32) -> Bool {
-        var event = pollfd(fd: 0, events: Int16(POLLIN), revents: 0)
+    /// Whether a read of standard input, or of another file, would return at once. A negative time has no end.
+    package static func hasInput(_ descriptor: Int32 = 0, withinMilliseconds time: Int32) -> Bool {
+        var event = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
         return unsafe poll(&event, 1, time) > 0
     }
 }

@@ -1,8 +1,6 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
-import EtcdHTTP
-import EtcdSystem
 import EtcdWire
 import Exports
 import TextFormats

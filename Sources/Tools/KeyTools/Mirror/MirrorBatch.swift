@@ -1,3 +1,4 @@
+import EtcdClientCore
 import EtcdWire
 
 /// Changes that go to the destination in one transaction.
@@ -41,20 +42,7 @@ struct MirrorBatch {
     }
 
     var request: Etcdserverpb.TxnRequest {
-        .with {
-            $0.success = changes.map { change in
-                var operation = Etcdserverpb.RequestOp()
-                if let value = change.value {
-                    operation.request = .requestPut(
-                        .with {
-                            $0.key = change.key
-                            $0.value = value
-                        })
-                } else {
-                    operation.request = .requestDeleteRange(.with { $0.key = change.key })
-                }
-                return operation
-            }
-        }
+        let steps: [Operation] = changes.map { change in change.value.map { Operation.put(change.key, $0) } ?? .delete(.key(change.key)) }
+        return .with { $0.success = steps.map(\.message) }
     }
 }

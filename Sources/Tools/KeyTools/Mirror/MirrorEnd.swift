@@ -81,8 +81,7 @@ final class MirrorEnd {
     }
 
     private func pause() {
-        let end = Clock.now + Interval.milliseconds(500).jittered
-        while Clock.now < end { client.loop.turn(until: end) }
+        client.loop.pause(Interval.milliseconds(500).jittered)
         progress.reportIfDue()
     }
 

@@ -14,20 +14,10 @@ extension ExportFile {
         var (bar, done) = (ProgressBar("Reading"), 0)
         defer { bar.interrupt() }
         return try ExportFile(name: name) { () throws(ExitError) in
-            let piece = path == "-" ? try StandardStreams.readPiece() : try readPiece(descriptor, path)
+            let piece = try StandardStreams.readPiece(of: descriptor, named: path == "-" ? "standard input" : path)
             done += piece.count
             if done > 1 << 20 { bar.update(done, of: size) { GoText.size(UInt64($0)) } }
             return piece
-        }
-    }
-
-    /// The file may be a pipe, which cannot be read at an offset.
-    private static func readPiece(_ descriptor: Int32, _ path: String) throws(ExitError) -> [UInt8] {
-        var buffer = [UInt8](repeating: 0, count: 1 << 16)
-        while true {
-            let count = unsafe buffer.withUnsafeMutableBytes { unsafe Glibc.read(descriptor, $0.baseAddress, $0.count) }
-            if count >= 0 { return Array(buffer[..<count]) }
-            guard errno == EINTR else { throw .input(FileError("read", path, code: errno).description) }
         }
     }
 }

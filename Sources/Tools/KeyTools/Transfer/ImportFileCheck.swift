@@ -1,5 +1,4 @@
 import CommandLine
-import EtcdBase
 import EtcdClientCore
 import EtcdWire
 import Exports

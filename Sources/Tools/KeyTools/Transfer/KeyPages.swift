@@ -36,11 +36,7 @@ package final class KeyPages {
 
     /// Passes over the keys before `key`, without reading pages that have only such keys.
     package func find(_ key: [UInt8]) throws(ClientError) -> Mvccpb.KeyValue? {
-        if readsSingleKeys {
-            var options = GetOptions()
-            options.revision = pages.request.revision
-            return try cluster.ask { client throws(ClientError) in try client.get(.key(key), options) }.message.kvs.first
-        }
+        if readsSingleKeys { return try cluster.read(key, at: pages.request.revision) }
         while position < page.count, page[position].key.compare(key.rawSpan) < 0 { position += 1 }
         if position == page.count { pages.request.key = key }
         do throws(ClientError) { return try next(through: key) } catch {

@@ -1,7 +1,6 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
-import EtcdHTTP
 import EtcdSystem
 import EtcdWire
 
@@ -45,8 +44,14 @@ package final class PatientClient {
     package func pause(after error: ClientError, since began: Instant) throws(ClientError) {
         guard signal == nil, Clock.now - began < patience else { throw error }
         // The pause grows with the outage, as in `Backoff`.
-        let end = Clock.now + min(max((Clock.now - began).divided(by: 4), .milliseconds(100)), .seconds(1)).jittered
-        while Clock.now < end { client.loop.turn(until: end) }
+        client.loop.pause(min(max((Clock.now - began).divided(by: 4), .milliseconds(100)), .seconds(1)).jittered)
+    }
+
+    /// Nil if the key does not exist at that revision; 0 is the latest.
+    func read(_ key: [UInt8], at revision: Int64 = 0) throws(ClientError) -> Mvccpb.KeyValue? {
+        var options: GetOptions = GetOptions()
+        options.revision = revision
+        return try ask { client throws(ClientError) in try client.get(.key(key), options) }.message.kvs.first
     }
 
     /// The store's revision. The user must be allowed to read `key`.

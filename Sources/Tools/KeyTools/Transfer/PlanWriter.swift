@@ -147,10 +147,10 @@ package final class PlanWriter {
     /// For a value that fits in a put but leaves no room for the guard. The key is checked before the put, and its history after it: a change
     /// that came between the two is written again.
     private func putAlone(_ change: Change, _ value: [UInt8]) throws(ClientError) -> Int64? {
-        guard try read(change.key)?.modRevision ?? 0 == change.modRevision else { return nil }
+        guard try cluster.read(change.key)?.modRevision ?? 0 == change.modRevision else { return nil }
         let revision = try cluster.client.put(change.key, value, Self.options(change.lease)).header.revision
         let before: Mvccpb.KeyValue?
-        do throws(ClientError) { before = try read(change.key, at: revision - 1) } catch {
+        do throws(ClientError) { before = try cluster.read(change.key, at: revision - 1) } catch {
             guard error.isCompacted else { throw error }
             return revision
         }
@@ -168,7 +168,7 @@ package final class PlanWriter {
                 open.append(change)
                 continue
             }
-            let present = try read(change.key)
+            let present = try cluster.read(change.key)
             if present?.modRevision ?? 0 == change.modRevision {
                 open.append(change)
             } else if present?.value == change.value, present?.lease ?? 0 == change.lease {
@@ -193,11 +193,5 @@ package final class PlanWriter {
             guard error.known == .tooManyOps || Self.isTooLarge(error) else { throw error }
             return []
         }
-    }
-
-    private func read(_ key: [UInt8], at revision: Int64 = 0) throws(ClientError) -> Mvccpb.KeyValue? {
-        var options = GetOptions()
-        options.revision = revision
-        return try cluster.ask { client throws(ClientError) in try client.get(.key(key), options) }.message.kvs.first
     }
 }

@@ -1,7 +1,6 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
-import EtcdWire
 import Exports
 import TextFormats
 

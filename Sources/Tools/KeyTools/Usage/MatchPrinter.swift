@@ -1,5 +1,4 @@
 import CommandLine
-import EtcdBase
 import EtcdWire
 import TextFormats
 

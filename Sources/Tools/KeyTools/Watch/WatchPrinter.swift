@@ -1,8 +1,6 @@
 import CommandLine
-import EtcdBase
 import EtcdClientCore
 import EtcdWire
-import Glibc
 import TextFormats
 
 /// Prints the responses of a watch, and runs a program for each event.
@@ -31,7 +29,7 @@ final class WatchPrinter {
             } else if response.events.isEmpty {
                 Terminal.print("progress notify: \(response.header?.revision ?? 0)\n")
             }
-            try print(response)
+            try output.print(response, json: { self.write(response, &$0) }, keys: { $0.add(response) })
             try runProgram(response)
         } catch {
             hasFailed = true
@@ -46,31 +44,15 @@ final class WatchPrinter {
         end(ExitError(ExitError.Status.interrupted, "watch is canceled by the server"))
     }
 
-    private func print(_ response: Etcdserverpb.WatchResponse) throws(ExitError) {
-        try output.print(
-            response, simple: { response.events.flatMap { self.simple($0) } },
-            fields: { Output.fields(response.header) + response.events.map { self.fields($0) }.joined() }, json: { self.json(response) })
-    }
-
-    private func simple(_ event: Mvccpb.Event) -> [UInt8] {
-        Array((event.type.description + "\n").utf8) + (event.prevKv.map { output.pair($0) } ?? []) + output.pair(event.kv ?? .init())
-    }
-
-    private func fields(_ event: Mvccpb.Event) -> String {
-        "\"Type\" : \(event.type.description)\n" + (event.prevKv.map { Output.fields("Prev", $0) } ?? "") + Output.fields("", event.kv ?? .init())
-    }
-
-    private func json(_ response: Etcdserverpb.WatchResponse) -> [UInt8] {
-        Output.json { json in
-            json.open()
-            json.field("Header", always: response.header ?? .init())
-            json.list("Events", values: response.events) { $1.value($0) }
-            json.field("CompactRevision", always: response.compactRevision)
-            json.field("Canceled", always: response.canceled)
-            json.field("Created", always: response.created)
-            if OutputVersion.current >= .v37 { json.field("CancelReason", always: response.cancelReason) }
-            json.close()
-        }
+    private func write(_ response: Etcdserverpb.WatchResponse, _ json: inout JSONWriter) {
+        json.open()
+        json.field("Header", always: response.header ?? .init())
+        json.list("Events", values: response.events) { $1.value($0) }
+        json.field("CompactRevision", always: response.compactRevision)
+        json.field("Canceled", always: response.canceled)
+        json.field("Created", always: response.created)
+        if OutputVersion.current >= .v37 { json.field("CancelReason", always: response.cancelReason) }
+        json.close()
     }
 
     private func runProgram(_ response: Etcdserverpb.WatchResponse) throws(ExitError) {

@@ -69,10 +69,6 @@ package final class ConsolePages: HTTPService, TurnHandler {
         PlainAnswer(status: status, headers: [("Content-Type", "text/plain; charset=utf-8")], body: Bytes(text))
     }
 
-    static func json(_ body: Bytes, status: Int = 200) -> PlainAnswer {
-        PlainAnswer(status: status, headers: [("Content-Type", "application/json")], body: body)
-    }
-
     private func send(_ stream: StreamHandle, _ answer: PlainAnswer) {
         server.respond(stream, status: answer.status, headers: answer.headers, body: answer.body)
     }
@@ -91,20 +87,18 @@ package final class ConsolePages: HTTPService, TurnHandler {
 
     private func about(_ request: HTTPRequest) -> PlainAnswer {
         let needsSecret = settings.sessions?.has(request.header(HTTPRequest.consoleHeader) ?? "") == false
-        var json = JSONWriter()
-        json.open()
-        json.field("served_by", always: settings.servedBy.rawValue)
-        json.field("needs_secret", always: needsSecret)
-        if !needsSecret {
-            json.field("name", always: settings.name)
-            json.field("version", always: Release.version)
-            json.field("read_only", always: settings.isReadOnly)
-            json.field("has_v2", always: settings.hasV2)
-            json.field("has_namespace", bool: settings.hasNamespace)
-            json.field("user", always: settings.user)
+        return JSONWriter.answer { json in
+            json.field("served_by", always: settings.servedBy.rawValue)
+            json.field("needs_secret", always: needsSecret)
+            if !needsSecret {
+                json.field("name", always: settings.name)
+                json.field("version", always: Release.version)
+                json.field("read_only", always: settings.isReadOnly)
+                json.field("has_v2", always: settings.hasV2)
+                json.field("has_namespace", bool: settings.hasNamespace)
+                json.field("user", always: settings.user)
+            }
         }
-        json.close()
-        return Self.json(json.take())
     }
 
     private func session(_ request: HTTPRequest) -> PlainAnswer {
@@ -121,11 +115,7 @@ package final class ConsolePages: HTTPService, TurnHandler {
         guard let session = sessions.exchange(secret) else {
             return Failure.answer(GRPCCode.unauthenticated, "this secret is wrong or has been used: open the last address that etcdctl has printed")
         }
-        var json = JSONWriter()
-        json.open()
-        json.field("session", always: session)
-        json.close()
-        return Self.json(json.take())
+        return JSONWriter.answer { $0.field("session", always: session) }
     }
 
     private func decode(_ stream: StreamHandle, _ work: @escaping @Sendable () -> PlainAnswer) {

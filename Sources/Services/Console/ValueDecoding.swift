@@ -31,21 +31,19 @@ enum ValueDecoding {
             return Failure.answer(GRPCCode.invalidArgument, "the value has \(value.count) bytes, and at most \(valueBytesMax) are decoded")
         }
         let object = KubernetesValue(key: key, value: value)
-        var json = JSONWriter()
-        json.open()
-        json.field("kubernetes", always: object != nil)
-        if let object {
-            json.field("api_version", always: object.apiVersion ?? "")
-            json.field("kind", always: object.kind ?? "")
-            json.field("name", always: object.name ?? "")
-            json.field("namespace", always: object.namespace ?? "")
-            json.field("encoding", always: object.encoding)
-            json.field("is_secret", always: object.isSecret)
-            let text = object.text(showsSecrets: showsSecrets, bytesMax: textBytesMax)
-            json.field("text", always: text.utf8.count < textBytesMax ? text : text + "# The rest is left out; the JSON has all of it.\n")
-            json.field("json", always: String(decoding: object.json(showsSecrets: showsSecrets), as: UTF8.self))
+        return JSONWriter.answer { json in
+            json.field("kubernetes", always: object != nil)
+            if let object {
+                json.field("api_version", always: object.apiVersion ?? "")
+                json.field("kind", always: object.kind ?? "")
+                json.field("name", always: object.name ?? "")
+                json.field("namespace", always: object.namespace ?? "")
+                json.field("encoding", always: object.encoding)
+                json.field("is_secret", always: object.isSecret)
+                let text = object.text(showsSecrets: showsSecrets, bytesMax: textBytesMax)
+                json.field("text", always: text.utf8.count < textBytesMax ? text : text + "# The rest is left out; the JSON has all of it.\n")
+                json.field("json", always: String(decoding: object.json(showsSecrets: showsSecrets), as: UTF8.self))
+            }
         }
-        json.close()
-        return ConsolePages.json(json.take())
     }
 }

@@ -8,6 +8,8 @@ extension Diagnosis {
     private static let lagSecondsMax = 2.0
 
     mutating func checkAvailability() {
+        // A member may have failed too recently to count as silent, or for its peers' counters to show it.
+        if facts.members.contains(where: { $0.answeredAt ?? .infinity < facts.seconds - Self.silenceSeconds / 2 }) { wantsMoreTime = true }
         guard !facts.members.allSatisfy(isShutOut) else { return }
         // Their cluster goes on elsewhere, so no quorum is to be brought back here.
         guard answering.isEmpty || !answering.allSatisfy({ has(.fenced, for: $0.id) }) else { return }
@@ -167,6 +169,10 @@ extension Diagnosis {
         if hasLeader, behind == nil, leader == nil { omit(.lag, for: member.id, "the leader is out of reach from here") }
         if let behind, behind.seconds > Self.lagSecondsMax / 8 { wantsMoreTime = true }
         guard !hasLeader || behind?.seconds ?? 0 >= Self.lagSecondsMax else { return }
+        guard hasLeader || isLedWithout(member) else {
+            wantsMoreTime = true
+            return omit(.availability, for: member.id, "it lost its leader at the end of the observation, and no member has named one since")
+        }
         failed.insert(member.id)
         guard !has(.slowDisk, .slowLink, .certificateExpired, for: member.id) else { return }
         let distance = behind.map { "it lags \($0.entries) entries and at least \(Self.time($0.seconds)) behind the leader" }
@@ -176,6 +182,13 @@ extension Diagnosis {
                 Finding(.memberCutOff, .warning, [member.id], evidence, cure: cure(forBehind: member), commands: commands(forLogOf: member)))
         }
         suspect(Finding(.memberLagging, .warning, [member.id], distance ?? "", cure: cure(forBehind: member), commands: commands(forLogOf: member)))
+    }
+
+    /// Whether another member has had a leader since this one lost its own. Older answers may come from a majority that has failed since.
+    private func isLedWithout(_ member: Member) -> Bool {
+        let states: [DoctorFacts.Sample<Etcdserverpb.StatusResponse>] = member.states
+        guard let led = states.last(where: { $0.value.leader != 0 }), let lost = states.first(where: { $0.at > led.at }) else { return true }
+        return facts.members.contains { other in other.states.last.map { $0.value.leader != 0 && $0.at >= lost.at } ?? false }
     }
 
     /// Compares with the leader's earlier samples only, so that load alone makes nobody look behind. Nil: it is not behind.

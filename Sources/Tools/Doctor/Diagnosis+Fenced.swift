@@ -10,7 +10,8 @@ extension Diagnosis {
             hasQuorum
             ? "To keep the history that is serving clients, save this member's data directory, and replace the member. "
             : "No examined member serves. If the other history is running, add one of its members to the endpoints, and replace this member there. "
-        let withoutRival: String = " If its log says that the members were restored differently, follow the advice there instead."
+        let withoutRival: String =
+            " If its log says that the members were restored differently or have different revisions, follow the advice there instead."
         for member in facts.fenced {
             // Without the role root, it is not known whether the member would refuse.
             let canBeKept: Bool = member.otherSide != nil || member.state == nil
@@ -20,7 +21,8 @@ extension Diagnosis {
                 : "start one of the fenced members with --force-new-cluster"
             let cure: String =
                 keepOther + "To use this member's data instead, stop the other history permanently, and \(keepOwn). See docs/reference/histories.md."
-            let place: String = member.otherSide.map { $0.isEmpty ? withoutRival : " The other history is at \($0.joined(separator: ", "))." } ?? ""
+            let otherSide: [String] = member.otherSide ?? []
+            let place: String = otherSide.isEmpty ? withoutRival : " The other history is at \(otherSide.joined(separator: ", "))."
             let name: String = member.state?.listed.first { $0.id == member.id }?.name ?? GoText.hex(member.id)
             let evidence: String =
                 "\(name) at \(member.endpoint) serves nothing, because another history of the cluster has "

@@ -1,7 +1,6 @@
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdSystem
 import EtcdWire
 
 extension DoctorFacts {
@@ -20,35 +19,21 @@ extension DoctorFacts {
 }
 
 extension Examination {
-    /// Asks each fenced or waiting member what only it has. A login needs a quorum, so the calls carry the password.
+    /// Asks each fenced or waiting member what only it has.
     func surveyFenced() {
-        var anonymous: ClientConfiguration = client.configuration
-        anonymous.user = ""
-        anonymous.password = ""
-        for address in addresses {
-            guard let id = address.fencedMember, !facts.fenced.contains(where: { $0.id == id }) else { continue }
-            anonymous.endpoints = [address.endpoint]
-            let channel = Channel(client.loop, anonymous)
-            defer { channel.close() }
-            var fenced = DoctorFacts.Fenced(id: id, endpoint: address.endpoint.text, state: ask(.siteState, on: channel)?.state)
-            if let state = fenced.state, state.sharedRevision > 0, state.sharedRevision < state.revision, let page = ask(.siteLost, on: channel) {
+        for address in survey.addresses {
+            guard let id = address.observations.fencedMember, !facts.fenced.contains(where: { $0.id == id }) else { continue }
+            var fenced = DoctorFacts.Fenced(id: id, endpoint: address.endpoint.text, state: ask(.siteState, at: address)?.state)
+            if let state = fenced.state, state.sharedRevision > 0, state.sharedRevision < state.revision, let page = ask(.siteLost, at: address) {
                 fenced.keys = page.kvs.map(\.key)
                 fenced.hasMoreKeys = !page.done
             }
-            fenced.otherSide = ask(.siteKeep, on: channel).map { Set($0.rivals.map(\.address)).ordered() }
+            fenced.otherSide = ask(.siteKeep, at: address).map { Set($0.rivals.map(\.address)).ordered() }
             facts.fenced.append(fenced)
         }
     }
 
-    private func ask(_ method: GRPCMethod, on channel: Channel) -> Sitepb.SiteResponse? {
-        var request = Sitepb.SiteRequest()
-        request.dryRun = true
-        request.user = client.configuration.user
-        request.password = client.configuration.password
-        let deadline: Instant = Clock.now + patience
-        var outcome: Result<Bytes, GRPCStatus>?
-        channel.unary(method, request.encoded(), deadline: deadline) { outcome = $0 }
-        wait(until: deadline) { outcome != nil }
-        return outcome.flatMap { try? Sitepb.SiteResponse(answer: $0) }
+    private func ask(_ method: GRPCMethod, at address: SurveyAddress) -> Sitepb.SiteResponse? {
+        try? survey.ask(method, survey.signed(.with { $0.dryRun = true }, for: address), at: address, on: address.anonymous).get()
     }
 }

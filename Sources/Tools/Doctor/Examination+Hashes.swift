@@ -48,12 +48,12 @@ extension Examination {
         var open = 0
         var revisions: [Int64] = []
         var isOver = false
-        func ask(_ address: Address, callsLeft: Int) {
-            let isNeeded = facts.members.contains { members.contains($0.id) && $0.hash == nil && route(to: $0.id) === address }
+        func ask(_ address: SurveyAddress, callsLeft: Int) {
+            let isNeeded = facts.members.contains { members.contains($0.id) && $0.hash == nil && survey.route(to: $0.id) === address }
             guard isNeeded, callsLeft > 0 else { return }
             open += 1
-            call(.hashKV, Etcdserverpb.HashKVRequest.with { $0.revision = revision }, .hash, at: address) {
-                [self] (answer: Etcdserverpb.HashKVResponse?) in
+            survey.call(.hashKV, Etcdserverpb.HashKVRequest.with { $0.revision = revision }.encoded(), at: address) { [self] in
+                let answer: Etcdserverpb.HashKVResponse? = response($0, to: .hash, at: address)
                 open -= 1
                 guard !isOver else { return }
                 if let answer, let header = answer.header, let position = position(header, from: address) {
@@ -66,8 +66,8 @@ extension Examination {
             }
         }
         for position in facts.members.indices { facts.members[position].hash = nil }
-        for address in addresses { ask(address, callsLeft: address.members.count * Self.callsPerMember) }
-        wait(until: deadline) { open == 0 }
+        for address in survey.addresses { ask(address, callsLeft: address.members.count * Self.callsPerMember) }
+        survey.wait(until: deadline) { open == 0 }
         isOver = true
         return revisions.min()
     }

@@ -1,5 +1,4 @@
 import EtcdBase
-import EtcdSystem
 import EtcdWire
 
 extension Examination {
@@ -7,19 +6,17 @@ extension Examination {
     func surveySpace() {
         let diagnosis = Diagnosis(facts)
         let ours = diagnosis.answering.filter { $0.metrics?.isOurs != false }
-        guard diagnosis.isShortOfSpace, let member = ours.first(where: { $0.metrics != nil }) ?? ours.first, let address = route(to: member.id) else {
+        guard diagnosis.isShortOfSpace, let member = ours.first(where: { $0.metrics != nil }) ?? ours.first, let address = survey.route(to: member.id)
+        else {
             return
         }
-        var survey = SpaceSurvey()
-        while let request = survey.next {
-            var answer: Usagepb.ChildrenResponse?
-            var isOver = false
-            call(.children, request, .space, at: address) { (response: Usagepb.ChildrenResponse?) in (answer, isOver) = (response, true) }
-            wait(until: Clock.now + patience) { isOver }
+        var space = SpaceSurvey()
+        while let request = space.next {
+            let answer: Usagepb.ChildrenResponse? = response(survey.ask(.children, request.encoded(), at: address), to: .space, at: address)
             // The keys that the caller may read say nothing about the whole.
             guard let answer, !answer.partial else { return }
-            survey.take(answer)
+            space.take(answer)
         }
-        facts.spaceSurvey = survey
+        facts.spaceSurvey = space
     }
 }

@@ -39,6 +39,7 @@ package struct ScrapedMetrics {
         case roundTrips = "etcd_network_peer_round_trip_time_seconds_count"
         case activePeers = "etcd_network_active_peers"
         case receivedBytes = "etcd_network_peer_received_bytes_total"
+        case residentMemory = "process_resident_memory_bytes"
         case startTime = "process_start_time_seconds"
         case diskStalled = "etcd_swift_disk_stalled"
         case diskNearlyFull = "etcd_swift_disk_nearly_full"

@@ -6,7 +6,8 @@ import subprocess
 import pytest
 
 from etcdtest import paths
-from etcdtest.cluster import Member
+from etcdtest.certificates import Authority, Security
+from etcdtest.cluster import Member, patiently
 from etcdtest.proxy import Proxy
 from etcdtest.server import free_port
 from etcdtest.waiting import PATIENCE, until
@@ -165,3 +166,27 @@ def test_formats_bad_input_and_authentication(clusters):
     until(lambda: ", started, m2," in etcdctl([only], "member", "list", "--user=root:secret").stdout, "the second voter has started")
     second.kill()
     until(lambda: "a login needs a quorum" in etcdctl([only], "cluster", "status", "--user=reader:secret", BRIEFLY).stderr, "the reason is given")
+
+
+def test_a_login_for_endpoints_with_tls_goes_to_no_advertised_url_without_it(clusters, tmp_path):
+    authority = Authority(tmp_path)
+    identity = authority.issue("member")
+    cluster = clusters("ours", "ours", start=False, secure=lambda _: Security(authority, identity), flags=["--bcrypt-cost=4"])
+    m1, m2 = cluster.members
+    plain = f"http://127.0.0.1:{free_port()}"
+    m2.flags += ["--listen-client-urls", f"{m2.endpoint},{plain}", "--advertise-client-urls", plain]
+    cluster.start()
+    login = [f"--cacert={authority.certificate}", "--user=root:secret"]
+    second = f"{m2.id:x}"
+    # Without authentication, the member answers calls that have no login.
+    status([m1], *login, health="healthy healthy")
+    m1.call("UserAdd", name="root", password="secret")
+    m1.call("UserGrantRole", user="root", role="root")
+    patiently(lambda: m1.call("AuthEnable"))
+    found = status([m1], *login, health="healthy unknown")
+    assert f"{plain} has no TLS, so no login is sent there" in found["members"]["m2"]["problems"][0]
+    status([m1], *login, f"--endpoints={plain}", health="healthy healthy")
+    assert f"{plain} has no TLS, so no login is sent there; to include it, add it" in etcdctl([m1], "cluster", "keep", "--dry-run", *login).stderr
+    assert etcdctl([m1], "move-leader", second, f"--endpoints={plain}", *login).returncode == 0
+    report = etcdctl([m1], "doctor", *login).stdout
+    assert "m2" in report and "give --user" not in report

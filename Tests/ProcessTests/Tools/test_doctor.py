@@ -104,6 +104,16 @@ def test_a_healthy_cluster_has_no_finding_and_keeps_its_data(clusters, kind):
     writer.stop()
 
 
+def test_a_long_observation_asks_often_enough_that_no_member_seems_silent(clusters):
+    only = clusters("ours", **QUICK).any()
+    enough = only.call("Status").raftIndex + 4
+    with subprocess.Popen([paths.ETCDCTL, f"--endpoints={only.address}", "doctor", "--observe=1h"], env={}) as doctor:
+        try:
+            until(lambda: only.call("Status").raftIndex >= enough, "an entry for each round of questions")
+        finally:
+            doctor.kill()
+
+
 def test_members_out_of_reach_are_not_dead_and_a_proxy_leads_to_them(clusters):
     """As the compose cluster looks from its host."""
     cluster = clusters("ours", "ours", "ours", start=False, **QUICK)
@@ -485,7 +495,7 @@ def test_users_see_what_they_may_also_without_a_quorum(clusters):
     m2.kill()
     m3.kill()
     # The names are in the member list, which needs a login.
-    finds([m1], {"no-quorum": " ".join(f"{one:x}" for one in lost)}, "--user=root:secret")
+    assert "give --user" not in str(finds([m1], {"no-quorum": " ".join(f"{one:x}" for one in lost)}, "--user=root:secret"))
 
 
 def test_formats_and_bad_input(clusters):

@@ -1,15 +1,19 @@
 """`etcdctl doctor --bundle`."""
 
+import contextlib
 import gzip
 import io
 import json
 import subprocess
 import tarfile
+import time
 
 import pytest
 
 from etcdtest import ctl, paths
 from etcdtest.certificates import Authority
+from etcdtest.proxy import Proxy
+from etcdtest.relay import Relay
 from etcdtest.server import free_port
 from etcdtest.waiting import PATIENCE
 
@@ -91,6 +95,57 @@ def test_pages_come_from_a_members_separate_http_port(stopped):
     pages = f"http://127.0.0.1:{free_port()}"
     stopped.flags += ["--listen-client-http-urls", pages]
     assert files_of(stopped, bundle(f"{stopped.start().endpoint},{pages}")) == OF_EVERY_MEMBER | {"timeline.json"}
+
+
+@pytest.mark.parametrize("fault", ["slow", "lost"])
+def test_the_separate_http_port_is_used_although_its_first_metrics_are_slow_or_lost(stopped, fault):
+    port, faults = free_port(), [fault]
+    stopped.flags += ["--listen-client-http-urls", f"http://127.0.0.1:{port}"]
+
+    def disturb(answer):
+        if faults and b"# HELP" in answer:
+            if faults.pop() == "lost":
+                raise ConnectionResetError
+            # The page takes longer than the observation.
+            time.sleep(2.5)
+        return answer
+
+    with contextlib.closing(Relay(port)) as relay:
+        relay.rewrite = disturb
+        files = bundle(f"{stopped.start().endpoint},{relay.address}", "--command-timeout=20s")
+    assert not faults
+    assert files_of(stopped, files) == OF_EVERY_MEMBER | {"timeline.json"}
+    assert b"no metrics" not in files["findings.json"]
+
+
+def test_only_a_port_without_pages_is_said_to_have_none(clusters):
+    def lose_metrics(answer):
+        if b"# HELP" in answer:
+            raise ConnectionResetError
+        return answer
+
+    (separate,), (member,) = (clusters("ours", start=False).members for _ in range(2))
+    separate.flags += ["--listen-client-http-urls", f"http://127.0.0.1:{free_port()}"]
+    assert b"serves no HTTP pages" in bundle(separate.cluster.start().any().endpoint)["README.txt"]
+    with contextlib.closing(Relay(int(member.address.rpartition(":")[2]))) as relay:
+        relay.rewrite = lose_metrics
+        member.flags += ["--advertise-client-urls", f"http://{relay.address}"]
+        member.cluster.start()
+        notes = bundle(relay.address)["README.txt"]
+    assert b"--enable-pprof" in notes and b"serves no HTTP pages" not in notes
+
+
+def test_a_load_balancer_before_the_http_ports_is_not_taken_for_a_member(clusters):
+    cluster = clusters("ours", "ours", "ours", start=False)
+    pages = [f"127.0.0.1:{free_port()}" for _ in cluster.members]
+    for member, address in zip(cluster.members, pages, strict=True):
+        member.flags += ["--listen-client-http-urls", f"http://{address}"]
+    cluster.start()
+    with Proxy("official gateway", pages) as balancer:
+        files = bundle(",".join([balancer.start().address, cluster.any().address, *pages]), "--command-timeout=20s")
+    for member in cluster.members:
+        samples = [content for path, content in files.items() if f"-{member.name}/metrics-" in path]
+        assert len(samples) == 2 and all(b'etcd_server_id{server_id="%x"}' % member.id in sample for sample in samples)
 
 
 def test_a_bundle_says_which_files_have_key_prefixes(member):

@@ -86,6 +86,13 @@ def test_only_root_sees_the_keys_of_slow_requests(clusters):
     assert "authentication failed" in etcdctl(member, "timeline", "--user=root:wrong").stderr
 
 
+def test_a_proxy_that_lists_only_itself_gives_the_timeline_of_one_member(clusters):
+    (member,) = clusters("ours").members
+    with Proxy("grpc", [member.address]) as proxy:
+        tells(proxy.start(), f"member {member.id:x} started")
+        assert "(a proxy lists only itself): give all members in --endpoints" in etcdctl(proxy, "timeline").stderr
+
+
 def test_bad_flags_and_a_cluster_without_a_timeline_are_errors(clusters):
     (official,) = clusters("3.5.16").members
     for flags, reason in [([], "keeps no timeline"), (["--kind=elections"], '"elections"'), (["--since=-1h"], "-1h")]:

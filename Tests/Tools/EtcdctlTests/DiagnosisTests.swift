@@ -39,6 +39,12 @@ import Testing
         for second in 0...10 { body(&facts.members[Int(id) - 1].statuses[second].value) }
     }
 
+    private func silence(_ id: UInt64, after second: Double, _ facts: inout DoctorFacts) {
+        facts.members[Int(id) - 1].statuses.removeAll { $0.at > second }
+        facts.members[Int(id) - 1].scrapes.removeAll { $0.at > second }
+        facts.members[Int(id) - 1].reads.removeAll { $0.at > second }
+    }
+
     private func found(_ facts: DoctorFacts) -> [String] { Diagnosis(facts).findings.map { "\($0.name.rawValue) \($0.members)" } }
 
     @Test func slowSyncsBeforeTheObservationAndOneOutlierInItAreNoFinding() {
@@ -87,6 +93,22 @@ import Testing
         #expect(found(facts).isEmpty && Diagnosis(facts).omitted.map(\.members) == [[5]])
         set(.receivedBytes, labels: "From=\"5\"", of: 1, &facts) { min($0, 4) }
         #expect(found(facts) == ["member-down [5]"])
+    }
+
+    @Test(arguments: [2.0, 3.5]) func aMemberThatHasJustStoppedAnsweringIsObservedForLonger(seconds: Double) {
+        var facts = cluster()
+        facts.members[2].listed.clientURLs = ["http://m3:2379"]
+        silence(3, after: 10 - seconds, &facts)
+        set(.receivedBytes, labels: "From=\"3\"", of: 1, &facts) { min($0, 8) }
+        #expect(found(facts).isEmpty && Diagnosis(facts).wantsMoreTime)
+    }
+
+    @Test func aMemberIsCutOffOnlyIfTheOthersHaveHadALeaderSinceItLostItsOwn() {
+        var facts = cluster()
+        for second in 9...10 { facts.members[2].statuses[second].value.leader = 0 }
+        #expect(found(facts) == ["member-cut-off [3]"])
+        for id in UInt64(1)...2 { silence(id, after: 8, &facts) }
+        #expect(found(facts).isEmpty && Diagnosis(facts).omitted.contains { $0.checks == [.availability] && $0.members == [3] })
     }
 
     @Test func twoVotersTolerateNoFailureAndOneIsNotExpectedTo() {

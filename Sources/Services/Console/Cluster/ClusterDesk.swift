@@ -1,3 +1,4 @@
+import Doctor
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
@@ -42,18 +43,11 @@ package final class ClusterDesk: Sendable {
 
         mutating func setEndpoints(_ endpoints: [Endpoint]) {
             client.endpoints = endpoints
-            if endpoints.contains(where: usesTLS) { requiresTLS = true }
+            if endpoints.contains(where: client.usesTLS) { requiresTLS = true }
         }
 
-        func usesTLS(_ endpoint: Endpoint) -> Bool { endpoint.isTLS || endpoint.isIndifferentToTLS && client.security.isDefault }
-
-        /// Why no token may go there; nil: it may. The configured endpoints get the tokens of all other calls too.
-        func objection(to endpoint: Endpoint) -> String? {
-            guard requiresTLS, !usesTLS(endpoint), !client.endpoints.contains(where: { $0.place == endpoint.place && !usesTLS($0) }) else {
-                return nil
-            }
-            return "\(endpoint) has no TLS, so no login is sent there"
-        }
+        /// Why no token may go there; nil: it may.
+        func objection(to endpoint: Endpoint) -> String? { requiresTLS ? client.objection(to: endpoint) : nil }
     }
 
     /// The member that serves the console. The only configured endpoint is its own listener.

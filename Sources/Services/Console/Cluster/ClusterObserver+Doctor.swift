@@ -36,7 +36,7 @@ extension ClusterObserver {
         let known = listed.members.compactMap { route(to: $0.id)?.endpoint }
         client.endpoints += known.filter { settings.objection(to: $0) == nil && !settings.client.endpoints.contains($0) }
         let isOwn = isOwnUser(caller)
-        if !isOwn { (client.user, client.password, client.token) = ("", "", caller.token.isEmpty ? nil : caller.token) }
+        if !isOwn { client = client.withoutUser(token: caller.token.isEmpty ? nil : caller.token) }
         let work: @Sendable () -> Void = { [client, settings, inbox] in
             var namesKeys = false
             let report = ClusterObserver.examine(client, isOwnUser: isOwn, settings, namesKeys: &namesKeys)

@@ -9,7 +9,7 @@ import Gateway
 /// Keeps one picture of the cluster for all open consoles, and decides whom to ask for it, how often and for how long. Its own thread.
 ///
 /// It polls `/metrics` and `/readyz/linearizable_read`, which need no login, add nothing to the Raft log and are not audited. Calls with a
-/// caller's token are rare (`ClusterObserver+Callers.swift`). Answers are filed under the member id that they carry.
+/// caller's token are rare (`ClusterObserver+Callers.swift`). A `MemberSurvey` keeps the addresses, and the routes to the members.
 final class ClusterObserver {
     enum Work: Sendable {
         case question(ClusterDesk.Question, token: String, ClusterDesk.Done)
@@ -33,7 +33,8 @@ final class ClusterObserver {
     private let anonymous: PooledHTTPClient
     /// To all configured endpoints. It is used only for logins of the own user.
     private(set) var main: Channel
-    /// The configured ones come first.
+    private var survey: MemberSurvey
+    /// Those of the survey. The configured ones come first.
     private(set) var addresses: [MemberAddress] = []
     private var waits: [Wait] = []
 
@@ -70,8 +71,13 @@ final class ClusterObserver {
         inbox = Mailbox(waker: loop.waker)
         http = PooledHTTPClient(loop, dialer: settings.httpDialer)
         anonymous = PooledHTTPClient(loop, dialer: settings.anonymousDialer ?? settings.httpDialer)
-        main = Channel(loop, settings.client)
+        (main, survey) = Self.connect(loop, settings.client)
         clusterID = settings.member?.clusterID ?? 0
+    }
+
+    private static func connect(_ loop: EventLoop, _ client: ClientConfiguration) -> (Channel, MemberSurvey) {
+        let main = Channel(loop, client)
+        return (main, MemberSurvey(main, MemberSurvey.Options()) { Channel(loop, client.with(only: $0), login: main.login) })
     }
 
     // MARK: The thread
@@ -117,10 +123,10 @@ final class ClusterObserver {
     }
 
     private func rest() {
-        for address in addresses { address.channel.close() }
+        survey.keep(only: [])
         for client in [http, anonymous] { client.close() }
         main.close()
-        main = Channel(loop, settings.client)
+        (main, survey) = Self.connect(loop, settings.client)
         (addresses, callers) = ([], [:])
         publishAdmitted()
         accessPoll.end(isLate: false)
@@ -160,9 +166,7 @@ final class ClusterObserver {
 
     /// The most direct address at which the member has answered.
     func route(to member: UInt64) -> MemberAddress? {
-        let advertised = listed.members.first { $0.id == member }.map(urls) ?? []
-        let found = addresses.filter { $0.reading?.id == member }
-        return found.first { advertised.contains($0.endpoint) } ?? found.first
+        survey.route(to: member, preferring: listed.members.first { $0.id == member }.map(urls) ?? []).flatMap { address($0.endpoint) }
     }
 
     /// None for the serving member, which is asked at its listener.
@@ -174,13 +178,9 @@ final class ClusterObserver {
     private func chooseAddresses() -> [MemberAddress] {
         if let member = settings.member { listed = member.view() }
         let configured = settings.client.endpoints
-        let all = configured + listed.members.flatMap(urls)
-        for address in addresses where !all.contains(address.endpoint) { address.channel.close() }
-        addresses.removeAll { !all.contains($0.endpoint) }
-        for endpoint in all where address(endpoint) == nil {
-            let pages = configured.contains(endpoint) ? settings.member?.pages : nil
-            addresses.append(MemberAddress(endpoint, pages: pages ?? endpoint, settings, main))
-        }
+        survey.keep(only: configured + listed.members.flatMap(urls))
+        addresses = survey.addresses.map { address($0.endpoint) ?? MemberAddress($0) }
+        if let pages = settings.member?.pages { addresses.first?.surveyed.url = settings.client.url(of: pages) }
         var wanted = listed.members.isEmpty || settings.member != nil ? configured : []
         for member in listed.members where !member.clientURLs.isEmpty {
             let advertised = urls(of: member)
@@ -288,14 +288,12 @@ final class ClusterObserver {
     }
 
     func send(_ request: HTTP1ClientRequest, to address: MemberAddress, with client: PooledHTTPClient, _ done: @escaping PooledHTTPClient.Done) {
-        guard let url = address.pages else { return done(.failure(HTTP1ClientFailure(.malformed, "it is not a TCP address"))) }
         var request = request
         if address === addresses.first { request.host = settings.member?.pagesHost }
         request.limitSilence(to: Self.patience)
-        request.lookupTimeout = Self.patience
         // Nobody waits for a late address, so it gets the client's longer default: it may only be distant.
         if !address.metricsPoll.isLate { request.connectTimeout = Self.patience }
-        client.send(request, to: [url], bodyBytesMax: 8 << 20, done: done)
+        survey.fetch(request, at: address.surveyed, with: client, patience: Self.patience, done)
     }
 
     private func askStatus(_ address: MemberAddress, as caller: Caller) {

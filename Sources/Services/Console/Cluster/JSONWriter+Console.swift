@@ -8,7 +8,7 @@ extension JSONWriter {
         json.open()
         fields(&json)
         json.close()
-        return ConsolePages.json(json.take())
+        return PlainAnswer(status: 200, headers: [("Content-Type", "application/json")], body: json.take())
     }
 
     /// Null for nil.

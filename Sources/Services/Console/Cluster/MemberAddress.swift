@@ -5,7 +5,7 @@ import EtcdHTTP
 import EtcdSystem
 import EtcdWire
 
-/// A configured endpoint or an advertised client URL, and its latest answers. Any member may answer there. The observer's thread.
+/// The polls of one address of the observer's survey, and their latest answers. The observer's thread.
 final class MemberAddress {
     /// A request that is made again and again, but not twice at a time.
     final class Poll {
@@ -28,13 +28,13 @@ final class MemberAddress {
         func end(isLate: Bool) { (isRunning, self.isLate, awaitedUntil) = (false, isLate, .never) }
     }
 
-    let endpoint: Endpoint
-    /// Where its HTTP pages are; nil for a unix socket.
-    let pages: TransportURL?
-    let channel: Channel
+    let surveyed: SurveyAddress
+    var endpoint: Endpoint { surveyed.endpoint }
+    var channel: Channel { surveyed.channel }
     let (metricsPoll, readPoll, statusPoll) = (Poll(), Poll(), Poll())
     var wasPolled = false
-    var reading: MemberReading?
+    /// Only the member that has answered last is reached through this address.
+    var reading: MemberReading? { didSet { surveyed.members = reading.map { [$0.id] } ?? [] } }
     /// Why there is no reading.
     var failure = "no answer yet"
     /// Something answers, but not with metrics: a member may serve only gRPC here.
@@ -45,17 +45,7 @@ final class MemberAddress {
     /// Whether the last linearizable read has succeeded; nil: none could be made.
     var isConfirmed: Bool?
 
-    init(_ endpoint: Endpoint, pages: Endpoint, _ settings: ClusterDesk.Settings, _ main: Channel) {
-        self.endpoint = endpoint
-        if case .tcp = pages.place {
-            self.pages = try? TransportURL((settings.usesTLS(pages) ? "https://" : "http://") + pages.authority)
-        } else {
-            self.pages = nil
-        }
-        var configuration = main.configuration
-        configuration.endpoints = [endpoint]
-        channel = Channel(main.loop, configuration, login: main.login)
-    }
+    init(_ surveyed: SurveyAddress) { self.surveyed = surveyed }
 
     func forget() { (reading, isConfirmed, wasPolled) = (nil, nil, false) }
 }

@@ -10,67 +10,76 @@ import EtcdWire
 /// functions in `goroutine?debug=2`.
 package final class BundleCollector {
     /// A member may serve its HTTP pages at another address than gRPC (`--listen-client-http-urls`).
-    private typealias Source = (directory: String, address: Examination.Address, pages: Examination.Address)
+    private typealias Source = (directory: String, address: SurveyAddress, pages: SurveyAddress)
 
     private static let sampleSecondsMax: Int64 = 30
-    private static let pageBytesMax: Int = 32 << 20
 
     private let examination: Examination
-    private let http: PooledHTTPClient
+    private let survey: MemberSurvey
     private var bundle: DoctorBundle = .init()
     private var openRequests: Int = 0
-    private var anonymousChannels: [Channel] = []
 
     package init(_ examination: Examination) {
         self.examination = examination
-        http = PooledHTTPClient(examination.client.loop, dialer: examination.options.dialer)
+        survey = examination.survey
     }
 
     /// The CPU profiles cover `time`, which is also the time between the two samples of the metrics.
     package func collect(for time: Interval) -> DoctorBundle {
         let seconds: Int64 = min(max(1, time.milliseconds / 1000), Self.sampleSecondsMax)
+        findBalancers()
         let sources: [Source] = findSources()
         for source in sources {
             fetchState(from: source)
             fetchProfiles(from: source, seconds: seconds)
         }
-        examination.wait(until: Clock.now + .seconds(seconds)) { openRequests == 0 && bundle.files.isEmpty }
+        survey.wait(until: Clock.now + .seconds(seconds)) { openRequests == 0 && bundle.files.isEmpty }
         for source in sources { fetch("/metrics", as: "metrics-2.txt", from: source) }
-        examination.wait(until: .distantFuture) { openRequests == 0 }
-        http.close()
-        for channel in anonymousChannels { channel.close() }
+        survey.wait { openRequests == 0 }
         return bundle
+    }
+
+    /// A load balancer leads to one member for as long as the same connection is used. Concurrent requests need several connections.
+    private func findBalancers() {
+        for address in survey.addresses where address.observations.hasPages {
+            for _ in 0...examination.facts.members.count {
+                openRequests += 1
+                examination.fetchMetrics(address) { [self] metrics in
+                    openRequests -= 1
+                    if let member = metrics?.memberID { address.members.insert(member) }
+                }
+            }
+        }
+        survey.wait { openRequests == 0 }
     }
 
     /// One address for each member that has answered, and all addresses at which no member has answered.
     private func findSources() -> [Source] {
         let members: [DoctorFacts.Member] = examination.facts.members
         var sources: [Source] = []
-        for address in examination.addresses {
+        for address in survey.addresses {
             let member: DoctorFacts.Member? = members.first { isAddress(address, of: $0) }
             guard member != nil || !isSecondAddress(address) else { continue }
             let directory: String = "\(sources.count + 1)-\(Self.fileName(member?.label ?? address.endpoint.target))"
             bundle.sources[directory] = address.endpoint.text
-            let pages: Examination.Address? = ([address] + examination.addresses).first { other in
-                member.map { other.members == [$0.id] } == true && other.failures[.metrics] == nil
+            let pages: SurveyAddress? = ([address] + survey.addresses).first { other in
+                member.map { other.members == [$0.id] } == true && other.observations.hasPages
             }
             sources.append((directory, address, pages ?? address))
         }
-        for member in members where member.listed.clientURLs.isEmpty && examination.route(to: member.id) == nil {
+        for member in members where member.listed.clientURLs.isEmpty && survey.route(to: member.id) == nil {
             bundle.missing["member \(member.label)"] = "it has not answered at any endpoint, and its client URL is not known"
         }
         return sources
     }
 
-    private func isAddress(_ address: Examination.Address, of member: DoctorFacts.Member) -> Bool {
-        let advertised: [Examination.Address] = examination.addresses.filter { other in
-            member.listed.clientURLs.contains { Endpoint($0).place == other.endpoint.place }
-        }
-        let direct: Examination.Address? = (advertised + examination.addresses).first { $0.members == [member.id] }
+    private func isAddress(_ address: SurveyAddress, of member: DoctorFacts.Member) -> Bool {
+        let advertised: [SurveyAddress] = survey.addresses.filter { $0.isAdvertised(by: member.listed) }
+        let direct: SurveyAddress? = (advertised + survey.addresses).first { $0.members == [member.id] }
         return address === (direct ?? advertised.first)
     }
 
-    private func isSecondAddress(_ address: Examination.Address) -> Bool {
+    private func isSecondAddress(_ address: SurveyAddress) -> Bool {
         examination.facts.members.contains { address.members == [$0.id] }
     }
 
@@ -80,7 +89,7 @@ package final class BundleCollector {
     }
 
     private func fetchState(from source: Source) {
-        for channel in channels(to: source.address.endpoint) {
+        for channel in source.address.channels.reversed() {
             call(.status, on: channel, returning: Etcdserverpb.StatusResponse.self, as: "status.json", from: source)
             call(.memberList, on: channel, returning: Etcdserverpb.MemberListResponse.self, as: "members.json", from: source)
         }
@@ -95,10 +104,9 @@ package final class BundleCollector {
 
     /// etcd-swift members check this call's password themselves, so it gives their state and member list even without a quorum.
     private func fetchStateWithoutLogin(from source: Source) {
-        let login: ClientConfiguration = examination.client.configuration
-        guard examination.facts.listFailure != nil, !login.user.isEmpty, let channel = channels(to: source.address.endpoint).last else { return }
-        let request: Sitepb.SiteRequest = .with { ($0.user, $0.password) = (login.user, login.password) }
-        call(.siteState, request.encoded(), on: channel, returning: Sitepb.SiteResponse.self, as: "state.json", from: source)
+        guard examination.facts.listFailure != nil, !examination.client.configuration.user.isEmpty else { return }
+        let request: Bytes = survey.signed(Sitepb.SiteRequest(), for: source.address)
+        call(.siteState, request, on: source.address.anonymous, returning: Sitepb.SiteResponse.self, as: "state.json", from: source)
     }
 
     private func fetchProfiles(from source: Source, seconds: Int64) {
@@ -107,27 +115,15 @@ package final class BundleCollector {
         fetch("/debug/pprof/profile?seconds=\(seconds)", as: "cpu.pprof", from: source, ifAbsent: hint, taking: .seconds(seconds))
     }
 
-    /// Includes a channel without the user, because a login needs a quorum.
-    private func channels(to endpoint: Endpoint) -> [Channel] {
-        let client: BlockingClient = examination.client
-        var anonymous: ClientConfiguration = client.configuration
-        guard !anonymous.user.isEmpty else { return [client.channel(to: endpoint)] }
-        (anonymous.user, anonymous.password, anonymous.token) = ("", "", nil)
-        anonymous.endpoints = [endpoint]
-        let channel = Channel(client.loop, anonymous)
-        anonymousChannels.append(channel)
-        return [client.channel(to: endpoint), channel]
-    }
-
     private func call<Response: WireMessage>(
         _ method: GRPCMethod, _ request: Bytes = Bytes(), on channel: Channel, returning: Response.Type, as name: String, from source: Source
     ) {
         let path: String = "\(source.directory)/\(name)"
         openRequests += 1
-        channel.unary(method, request, deadline: Clock.now + examination.patience) { [self] outcome in
+        survey.call(method, request, at: source.address, on: channel) { [self] (answer: MemberSurvey.Answer<Response>) in
             openRequests -= 1
             do throws(ClientError) {
-                bundle.add(path, try Response(answer: outcome).json())
+                bundle.add(path, try answer.get().json())
             } catch {
                 bundle.missing[path] = channel.connectionError ?? error.message
             }
@@ -140,23 +136,15 @@ package final class BundleCollector {
         content: @escaping (Bytes) -> [UInt8]? = { $0.array }
     ) {
         let path: String = "\(source.directory)/\(name)"
-        guard case .tcp = source.pages.endpoint.place, let url = source.pages.url else {
-            bundle.missing[path] = "\(source.pages.endpoint) is not a TCP address"
-            return
-        }
-        var request = HTTP1ClientRequest("GET", target)
-        request.limitSilence(to: examination.patience + time)
-        request.lookupTimeout = examination.patience
         openRequests += 1
-        http.send(request, to: [url], bodyBytesMax: Self.pageBytesMax) { [self] result in
+        examination.fetch(target, at: source.pages, taking: time) { [self] result in
             openRequests -= 1
             switch result {
             case .failure(let failure): bundle.missing[path] = failure.reason
             case .success(let page):
                 if page.status == 200, let bytes = content(page.body) { return bundle.add(path, bytes) }
-                let hasPages: Bool = source.pages.failures[.metrics] == nil
-                let absence: String? =
-                    hasPages ? hint : "this address serves no HTTP pages; add the member's --listen-client-http-urls to --endpoints"
+                let advice: String = "this address serves no HTTP pages; add the member's --listen-client-http-urls to --endpoints"
+                let absence: String? = source.pages.observations.deniesPages ? advice : hint
                 bundle.missing[path] = (page.status == 404 ? absence : nil) ?? "unexpected response with HTTP status \(page.status)"
             }
         }

@@ -1,4 +1,5 @@
 import CommandLine
+import Doctor
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
@@ -85,9 +86,7 @@ struct StartupCheck {
     /// The endpoint on the member's host. Its peer URL is the second choice, because a member listens there only after it has read its data.
     private func url(of member: EtcdConfiguration.Member, _ configuration: ClientConfiguration) -> TransportURL {
         let own: [Endpoint] = configuration.endpoints.filter { member.peerURLs.map(\.host).contains($0.host) }
-        guard own.count == 1, let endpoint = own.first else { return member.peerURLs[0] }
-        let isTLS: Bool = endpoint.isTLS || endpoint.isIndifferentToTLS && configuration.security.isDefault
-        return (try? TransportURL((isTLS ? "https://" : "http://") + endpoint.authority)) ?? member.peerURLs[0]
+        return (own.count == 1 ? configuration.url(of: own[0]) : nil) ?? member.peerURLs[0]
     }
 
     private func report(_ failing: [EtcdConfiguration.Member]) -> String {

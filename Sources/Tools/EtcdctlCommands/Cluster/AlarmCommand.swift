@@ -9,21 +9,18 @@ enum AlarmCommand {
         Command(
             "alarm <subcommand>", "Manage alarms; while an alarm is active, the cluster refuses writes",
             children: [
-                Command("list", "List the alarms that are raised") { invocation throws(ExitError) in
-                    let context = CommandContext(invocation)
+                Command.v3("list", "List the alarms that are raised") { context throws(ExitError) in
                     guard context.arguments.isEmpty else { throw .arguments("alarm list command accepts no arguments") }
-                    let client = try context.client()
-                    try print(try attempt { () throws(ClientError) in try client.alarmList() }, context.output)
+                    try print(try context.call { client throws(ClientError) in try client.alarmList() }, context.output)
                 }.countingItsArguments,
-                Command(
+                Command.v3(
                     "disarm", "Clear all alarms",
                     text: """
                         Fix the cause first, or the alarm is raised again.
                         For NOSPACE, compact, defragment, free disk space or raise the quota. For CORRUPT, replace the member whose data
                         differs.
                         """
-                ) { invocation throws(ExitError) in
-                    let context = CommandContext(invocation)
+                ) { context throws(ExitError) in
                     guard context.arguments.isEmpty else { throw .arguments("alarm disarm command accepts no arguments") }
                     try disarm(context)
                 }.countingItsArguments,
@@ -32,11 +29,10 @@ enum AlarmCommand {
 
     /// Disarms one alarm after the other, because a request names one alarm of one member.
     private static func disarm(_ context: CommandContext) throws(ExitError) {
-        let client = try context.client()
-        let active = try attempt { () throws(ClientError) in try client.alarmList() }
+        let active = try context.call { client throws(ClientError) in try client.alarmList() }
         var disarmed = Etcdserverpb.AlarmResponse()
         for alarm in active.alarms {
-            disarmed.alarms += try attempt { () throws(ClientError) in try client.alarmDisarm(alarm.memberID, alarm.alarm) }.alarms
+            disarmed.alarms += try context.call { client throws(ClientError) in try client.alarmDisarm(alarm.memberID, alarm.alarm) }.alarms
         }
         try print(disarmed, context.output)
     }

@@ -79,7 +79,13 @@ struct ClusterKeep {
             throw .arguments("\(first.label) and \(other.label) have different data; give only members of the side to keep in --endpoints")
         }
         let unasked: [Etcdserverpb.Member] = first.state.listed.filter { listed in !members.contains { $0.state.id == listed.id } }
-        for case (let endpoint, .success(let response)) in ask(unasked.flatMap(\.clientURLs).map { Endpoint($0) }) {
+        for (endpoint, answer) in ask(unasked.flatMap(\.clientURLs).map { Endpoint($0) }) {
+            guard case .success(let response) = answer else {
+                if let objection = client.objection(to: endpoint) {
+                    Terminal.warn(DoctorReport.printable(objection) + "; to include it, add it to --endpoints")
+                }
+                continue
+            }
             let found = KeepPlan.Member(endpoint: endpoint, response: response)
             if found.isOnSameSide(as: first) { members.append(found) }
         }
@@ -90,7 +96,7 @@ struct ClusterKeep {
         if error.code == GRPCCode.unimplemented {
             return "this is upstream etcd; migrate it, or give another member of its side"
         }
-        if error.message.hasSuffix("user name is empty") { return "authentication is enabled; give a user with the role root in --user" }
+        if error.lacksUser { return "authentication is enabled; give a user with the role root in --user" }
         return SiteClient.text(error)
     }
 

@@ -8,7 +8,7 @@ import TextFormats
 /// Exit status 1 (`etcdctl cluster status`): The cluster has no quorum.
 enum ClusterStatus {
     static var command: Command {
-        Command(
+        Command.v3(
             "status", "Show the health of each member, and how many voters may still fail",
             text: """
                 Queries the endpoints and the client URLs of all members, and waits 2s for each response, or --command-timeout if it is
@@ -19,9 +19,8 @@ enum ClusterStatus {
                 etcdctl cluster status
                 etcdctl cluster status -w json --hex
                 """
-        ) { invocation throws(ExitError) in
-            let context = CommandContext(invocation)
-            let health = try ClusterSurvey.health(context)
+        ) { context throws(ExitError) in
+            let health = try HealthQuestions(context).ask()
             if context.output.format == .simple || context.output.format == .table {
                 let lines: [String] = [summary(health)] + health.sites().lines + rollbackLines(health.members.map { ($0.label, $0.rollback) })
                 Terminal.print(table(health).text + lines.joined(separator: "\n") + "\n")
@@ -79,8 +78,7 @@ enum ClusterStatus {
     }
 
     private static func json(_ health: ClusterHealth) -> [UInt8] {
-        Output.json { json in
-            json.open()
+        Output.jsonObject { json in
             json.field("cluster_id", always: health.clusterID)
             json.field("has_quorum", always: health.hasQuorum)
             json.field("voters", always: Int64(health.voters.count))
@@ -89,13 +87,11 @@ enum ClusterStatus {
             json.field("unknown_voters", always: Int64(health.voters(.unknown)))
             json.field("may_fail", always: Int64(health.mayFail))
             health.sites().writeFields(&json)
-            json.list("members", values: health.members) { write($0, &$1) }
-            json.close()
+            json.list("members", health.members, write)
         }
     }
 
     private static func write(_ member: ClusterHealth.Member, _ json: inout JSONWriter) {
-        json.open()
         json.field("id", always: member.id)
         json.field("name", always: member.name)
         json.field("site", string: member.site)
@@ -106,6 +102,5 @@ enum ClusterStatus {
         json.name("caught_up")
         json.literal(member.isCaughtUp.map { "\($0)" } ?? "null")
         json.list("problems", texts: member.problems)
-        json.close()
     }
 }

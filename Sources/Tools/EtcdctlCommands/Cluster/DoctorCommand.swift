@@ -14,7 +14,7 @@ import TextFormats
 /// Exit status 2 (`etcdctl doctor`): The cluster could not be examined.
 enum DoctorCommand {
     static var command: Command {
-        Command(
+        Command.v3(
             "doctor", "Diagnose problems in a cluster, and suggest fixes",
             text: """
                 Finds all members from one endpoint, and checks the quorum, disks, links, lag, space, hashes, certificates, watchers,
@@ -37,8 +37,7 @@ enum DoctorCommand {
                 .duration("slow-link", default: "100ms", "round trip time between two members above which their link is reported as slow"),
                 .int("certificate-days", default: 14, "report certificates that expire within this many days"),
                 .int("max-watchers", default: 10_000, "number of watchers on one member that is reported as a leak"),
-            ]
-        ) { invocation throws(ExitError) in try run(CommandContext(invocation)) }
+            ], run: run)
     }
 
     private static func run(_ context: CommandContext) throws(ExitError) {
@@ -55,7 +54,7 @@ enum DoctorCommand {
         if let bundleOutput { return try writeBundle(to: bundleOutput, context, examination, time: time, diagnose) }
         let diagnosis = try diagnose()
         let report = DoctorReport(diagnosis)
-        try context.output.print(simple: { report.text }, fields: { "" }, table: { report.table }, json: { json(report) })
+        try context.output.print(simple: { report.text }, fields: { "" }, table: { report.table }, json: { Output.jsonObject(report.writeFields) })
         try StandardStreams.checkOutput()
         if diagnosis.hasFindings { throw .status(ExitError.Status.error) }
     }
@@ -69,7 +68,7 @@ enum DoctorCommand {
         if case .failure(let error) = diagnosis, error.message.contains("authentication failed") { throw error }
         var bundle: DoctorBundle = BundleCollector(examination).collect(for: time)
         switch diagnosis {
-        case .success(let diagnosis): bundle.add(diagnosis, json: json(DoctorReport(diagnosis)))
+        case .success(let diagnosis): bundle.add(diagnosis, json: Output.jsonObject(DoctorReport(diagnosis).writeFields))
         case .failure(let error):
             guard !bundle.files.isEmpty else { throw error }
             bundle.noteMissingFindings(error.message)
@@ -80,20 +79,10 @@ enum DoctorCommand {
     }
 
     private static func examination(_ context: CommandContext) throws(ExitError) -> Examination {
-        let client = try context.client()
-        // The report names each failure once.
-        if !context.bool("debug") { client.channel.onAttemptFailed = nil }
+        let client = try context.quietClient()
         var options = Examination.Options(patience: context.invocation.duration("command-timeout"), dialer: try context.httpDialer(client))
         options.showsProgress = true
         return Examination(client, options)
-    }
-
-    private static func json(_ report: DoctorReport) -> [UInt8] {
-        Output.json { json in
-            json.open()
-            report.writeFields(&json)
-            json.close()
-        }
     }
 
     private static func limits(_ flags: Invocation) throws(ExitError) -> Diagnosis.Limits {

@@ -46,8 +46,7 @@ enum DowngradeCommand {
             guard !target.isEmpty else { throw .arguments("target version not provided") }
             version = target
         }
-        let client = try context.client()
-        var response = try attempt { () throws(ClientError) in try client.downgrade(action, version) }
+        var response = try context.call { client throws(ClientError) in try client.downgrade(action, version) }
         // Go members leave out the patch number from 3.6 on.
         if OutputVersion.current >= .v36 { response.version = response.version.split(separator: ".").prefix(2).joined(separator: ".") }
         try context.output.print(

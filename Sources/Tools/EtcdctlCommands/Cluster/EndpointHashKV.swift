@@ -7,13 +7,12 @@ import TextFormats
 
 enum EndpointHashKV {
     static var command: Command {
-        Command(
+        Command.v3(
             "hashkv", "Compare the members' data by a hash of it",
             text: "Members with the same hash for the same revision hold the same data. While clients write, compare at a fixed --rev.",
             examples: "etcdctl endpoint hashkv --cluster --rev=1500",
-            persistentFlags: [.int("rev", "hash only up to this revision (0: the latest)")]
-        ) { invocation throws(ExitError) in
-            let context = CommandContext(invocation, inherited: ["cluster"])
+            persistentFlags: [.int("rev", "hash only up to this revision (0: the latest)")], inherited: ["cluster"]
+        ) { context throws(ExitError) in
             let client = try context.client()
             var rows: [Row] = []
             var failure: ClientError?

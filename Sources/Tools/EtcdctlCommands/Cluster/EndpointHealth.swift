@@ -9,7 +9,7 @@ import TextFormats
 
 enum EndpointHealth {
     static var command: Command {
-        Command(
+        Command.v3(
             "health", "Check that each endpoint can serve",
             text: """
                 Each endpoint must answer a read that needs a quorum, and must report no alarm. With --cluster, every member must also
@@ -19,9 +19,8 @@ enum EndpointHealth {
             flags: [
                 .bool(
                     "skip-unstarted", "do not fail for a member that was added and has not started, as in upstream etcd; also ETCDCTL_SKIP_UNSTARTED")
-            ]
-        ) { invocation throws(ExitError) in
-            let context = CommandContext(invocation, inherited: ["cluster", "skip-unstarted"])
+            ], inherited: ["cluster", "skip-unstarted"]
+        ) { context throws(ExitError) in
             let client = try context.client(logName: "client")
             let (endpoints, unstarted) = try context.endpointsAndUnstarted()
             let rows = check(endpoints, client)

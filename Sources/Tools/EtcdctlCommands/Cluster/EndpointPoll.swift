@@ -1,10 +1,11 @@
+import Doctor
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
 import EtcdSystem
 import EtcdWire
 
-/// Asks several endpoints at once how they are, for a command that needs one of them. Those that are down or hang do not hold it up.
+/// Has a `MemberSurvey` ask the given endpoints how they are, for a command that needs one of them. Those that are down or hang do not hold it up.
 enum EndpointPoll {
     struct Answer {
         let endpoint: Endpoint
@@ -25,42 +26,33 @@ enum EndpointPoll {
     private static let grace = Interval.seconds(1)
 
     /// The answers in the order of the endpoints, as far as they have come within the client's timeout.
-    static func ask(_ endpoints: [Endpoint], _ client: BlockingClient, isEnough: (Answer) -> Bool) -> [Answer] {
-        var answers = endpoints.map { Answer(endpoint: $0) }
-        var open = 2 * endpoints.count
-        var calls: [UnaryCall] = []
-        var deadline = client.deadline
+    static func ask(_ client: BlockingClient, isEnough: (Answer) -> Bool) -> [Answer] {
+        let survey = MemberSurvey(client, .init(silenceMax: client.silenceMax))
+        let deadline: Instant = client.deadline
+        var answers: [Answer] = survey.given.map { Answer(endpoint: $0.endpoint) }
         let read = Etcdserverpb.RangeRequest.with { ($0.key, $0.countOnly) = (Array("health".utf8), true) }
-        for (index, endpoint) in endpoints.enumerated() {
-            let channel = client.channel(to: endpoint)
-            // A failure here is an answer, and not worth a warning.
-            channel.onAttemptFailed = { if Etcdserverpb.StatusResponse.refusals.contains($1.message) { answers[index].refusal = $1.message } }
-            calls.append(
-                channel.unary(.status, Etcdserverpb.StatusRequest().encoded(), deadline: deadline, silenceMax: client.silenceMax) { outcome in
-                    open -= 1
-                    do throws(ClientError) { answers[index].status = try Etcdserverpb.StatusResponse(answer: outcome) } catch {
-                        answers[index].failure = error
-                    }
-                })
-            calls.append(
-                channel.unary(.range, read.encoded(), deadline: deadline, silenceMax: client.silenceMax) { outcome in
-                    open -= 1
-                    // Permissions are checked behind the read barrier.
-                    guard case .failure(let status) = outcome, status.code != GRPCCode.permissionDenied else {
-                        answers[index].refusal = nil
-                        return answers[index].isCurrent = true
-                    }
-                    if status.code == GRPCCode.invalidArgument || status.code == GRPCCode.unauthenticated {
-                        answers[index].loginFailure = ClientError(status: status)
-                    }
-                })
+        for (index, address) in survey.given.enumerated() {
+            survey.askStatus(at: address, deadline: deadline) { answer in
+                do throws(ClientError) { answers[index].status = try answer.get() } catch { answers[index].failure = error }
+            }
+            survey.call(.range, read.encoded(), at: address, deadline: deadline) { (answer: MemberSurvey.Answer<Etcdserverpb.RangeResponse>) in
+                // Permissions are checked behind the read barrier.
+                guard case .failure(let error) = answer, error.code != GRPCCode.permissionDenied else {
+                    address.refusal = nil
+                    return answers[index].isCurrent = true
+                }
+                if error.code == GRPCCode.invalidArgument || error.code == GRPCCode.unauthenticated { answers[index].loginFailure = error }
+            }
         }
-        while open > 0, Clock.now < deadline, answers.contains(where: { $0.refusal == nil }) {
-            if answers.contains(where: isEnough) { deadline = min(deadline, Clock.now + grace) }
-            client.loop.turn(until: deadline == .distantFuture ? nil : deadline)
+        func isOver() -> Bool { survey.given.allSatisfy(\.openCalls.isEmpty) || survey.given.allSatisfy { $0.refusal != nil } }
+        survey.wait(until: deadline) { isOver() || answers.contains(where: isEnough) }
+        survey.wait(until: min(deadline, Clock.now + grace), isOver)
+        survey.reset()
+        for (index, address) in survey.given.enumerated() {
+            answers[index].refusal = address.refusal
+            // A failure was an answer here, but is worth a warning in the command's next call.
+            address.channel.onAttemptFailed = client.channel.onAttemptFailed
         }
-        for call in calls { call.cancel() }
-        for endpoint in endpoints { client.channel(to: endpoint).onAttemptFailed = client.channel.onAttemptFailed }
         return answers
     }
 }

@@ -7,15 +7,14 @@ import TextFormats
 
 enum EndpointStatus {
     static var command: Command {
-        Command(
+        Command.v3(
             "status", "Show the version, database size and log position of each endpoint",
             text: """
                 In simple format, each line shows: endpoint, member ID, version, size of the database, whether the member is the leader,
                 whether it is a learner, term, last committed index, last applied index, errors.
                 ETCDCTL_OUTPUT_VERSION=3.6 or 3.7 selects the columns of those releases.
-                """, examples: "etcdctl endpoint status --cluster -w table"
-        ) { invocation throws(ExitError) in
-            let context = CommandContext(invocation, inherited: ["cluster"])
+                """, examples: "etcdctl endpoint status --cluster -w table", inherited: ["cluster"]
+        ) { context throws(ExitError) in
             let client = try context.client()
             var rows: [Row] = []
             var failed = false

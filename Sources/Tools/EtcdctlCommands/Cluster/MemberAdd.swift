@@ -7,7 +7,7 @@ import TextFormats
 
 enum MemberAdd {
     static var command: Command {
-        Command(
+        Command.v3(
             "add <memberName> [options]", "Add a new member to the cluster, before it is started",
             text: """
                 Prints the settings for the new member. Start it with these settings and with an empty data directory. Add one member at
@@ -19,13 +19,10 @@ enum MemberAdd {
                 .string("peer-urls", "URLs at which the other members reach the new member, separated by commas"),
                 .bool("learner", "add a learner, which receives the data but does not vote until it is promoted"),
             ]
-        ) { invocation throws(ExitError) in
-            let context = CommandContext(invocation)
+        ) { context throws(ExitError) in
             let name = try name(context.arguments)
-            guard !context.text("peer-urls").isEmpty else { throw .arguments("member peer urls not provided") }
-            let client = try context.client()
-            let urls = try MemberCommand.urls(context.text("peer-urls"))
-            let response = try attempt { () throws(ClientError) in try client.memberAdd(urls, learner: context.bool("learner")) }
+            let urls = try MemberCommand.urls(context)
+            let response = try context.call { client throws(ClientError) in try client.memberAdd(urls, learner: context.bool("learner")) }
             let id = response.member?.id ?? 0
             let added = response.member?.isLearner == true && OutputVersion.current >= .v36 ? "added as learner to" : "added to"
             try context.output.print(response, simple: { MemberCommand.sentence(id, added, response.header) })

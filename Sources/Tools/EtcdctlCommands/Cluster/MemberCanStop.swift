@@ -8,7 +8,7 @@ import TextFormats
 /// stopping it is safe.
 enum MemberCanStop {
     static var command: Command {
-        Command(
+        Command.v3(
             "can-stop <memberID or name>", "Ask whether a member may be stopped now",
             text: """
                 The exit status is 0 if a quorum of healthy voters remains without the member, using the same health checks as `etcdctl
@@ -16,13 +16,12 @@ enum MemberCanStop {
                 stop and start one member at a time.
                 """,
             examples: "etcdctl member can-stop 8211f1d0f64f3269 && systemctl restart etcd"
-        ) { invocation throws(ExitError) in
-            let context = CommandContext(invocation)
+        ) { context throws(ExitError) in
             guard context.arguments.count == 1, !context.arguments[0].isEmpty else {
                 throw .arguments("member can-stop needs one argument: a member's hexadecimal ID or its name")
             }
             let health: ClusterHealth
-            do throws(ExitError) { health = try ClusterSurvey.health(context) } catch {
+            do throws(ExitError) { health = try HealthQuestions(context).ask() } catch {
                 throw error.status == ExitError.Status.badConnection ? ExitError(ExitError.Status.error, error.message) : error
             }
             let member = try member(context.arguments[0], health)
@@ -64,14 +63,12 @@ enum MemberCanStop {
                 Output.table(["ID", "name", "can stop", "reason"], [[GoText.hex(member.id), member.name, "\(verdict.canStop)", verdict.reason]])
             },
             json: {
-                Output.json { json in
-                    json.open()
+                Output.jsonObject { json in
                     json.field("id", always: member.id)
                     json.field("name", always: member.name)
                     json.field("can_stop", always: verdict.canStop)
                     json.field("reason", always: verdict.reason)
                     json.field("sites", list: losses)
-                    json.close()
                 }
             })
     }

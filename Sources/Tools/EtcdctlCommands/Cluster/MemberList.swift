@@ -7,19 +7,17 @@ import TextFormats
 
 enum MemberList {
     static var command: Command {
-        Command(
+        Command.v3(
             "list", "List the members with their addresses",
             text: "In simple format, each line shows: ID, status, name, peer URLs, client URLs, whether it is a learner.",
             examples: "etcdctl member list -w table",
             flags: [
                 .string("consistency", default: "l", "l: linearizable, the leader's list; s: serializable, this member's list, even without a quorum")
             ]
-        ) { invocation throws(ExitError) in
-            let context = CommandContext(invocation)
+        ) { context throws(ExitError) in
             let consistency = context.text("consistency")
             guard consistency == "l" || consistency == "s" else { throw .feature("unknown consistency flag \(GoText.quote(consistency))") }
-            let client = try context.client()
-            let response = try attempt { () throws(ClientError) in try client.memberList(linearizable: consistency == "l") }
+            let response = try context.call { client throws(ClientError) in try client.memberList(linearizable: consistency == "l") }
             try context.output.print(
                 response, simple: { Array(response.members.map { cells($0).joined(separator: ", ") + "\n" }.joined().utf8) },
                 fields: { Output.fields(response.header) + response.members.map(fields).joined() },

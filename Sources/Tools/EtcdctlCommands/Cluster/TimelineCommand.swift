@@ -10,7 +10,7 @@ import TextFormats
 /// `etcdctl timeline`: its flags and its output.
 enum TimelineCommand {
     static var command: Command {
-        Command(
+        Command.v3(
             "timeline", "Show recent events in the cluster",
             text: """
                 Prints elections and their causes, members that came and went, alarms, compactions, slow or stalled disks and slow
@@ -27,8 +27,7 @@ enum TimelineCommand {
             flags: [
                 .duration("since", default: "0s", "show only events no older than this; 0: all events that the members keep"),
                 .string("kind", "show only these kinds of event, separated by commas: \(kindNames)"),
-            ]
-        ) { invocation throws(ExitError) in try run(CommandContext(invocation)) }
+            ], run: run)
     }
 
     private static var kindNames: String { TimelineEvent.Kind.allCases.map(\.rawValue).joined(separator: ", ") }
@@ -37,12 +36,13 @@ enum TimelineCommand {
         let (kinds, since) = (try kinds(context.text("kind")), context.invocation.duration("since"))
         guard since >= .zero else { throw .arguments("--since is \(since.text); give the time to look back, such as 1h") }
         guard [.simple, .table, .json].contains(context.output.format) else { throw context.output.unsupported }
-        var timeline: ClusterTimeline = try TimelineSurvey(context).run()
+        var timeline: ClusterTimeline = try TimelineQuestions(context).run()
         let first: Int64 = since == .zero ? 0 : Clock.wallNanoseconds / 1_000_000 - since.milliseconds
         timeline.entries.removeAll { $0.event.until < first || !kinds.isEmpty && !kinds.contains($0.event.kind) }
         for text in timeline.missingTexts { Terminal.warn("no events of " + text) }
         if timeline.isPartial { Terminal.warn("keys and addresses are left out: they need --user with the role root, and no proxy in between") }
-        try context.output.print(simple: { lines(timeline) }, fields: { "" }, table: { table(timeline) }, json: { json(timeline) })
+        try context.output.print(
+            simple: { lines(timeline) }, fields: { "" }, table: { table(timeline) }, json: { Output.jsonObject(timeline.writeFields) })
         try StandardStreams.checkOutput()
     }
 
@@ -69,13 +69,5 @@ enum TimelineCommand {
 
     private static func table(_ timeline: ClusterTimeline) -> TextTable {
         Output.table(["time", "severity", "kind", "event", "seen by"], rows(timeline))
-    }
-
-    private static func json(_ timeline: ClusterTimeline) -> [UInt8] {
-        Output.json { json in
-            json.open()
-            timeline.writeFields(&json)
-            json.close()
-        }
     }
 }

@@ -12,7 +12,7 @@ enum QuotaCommand {
         Command(
             "quota <subcommand>", "Limits on the keys and bytes under a prefix",
             children: [
-                Command(
+                Command.v3(
                     "set [options] <prefix>", "Set or replace the quota of a prefix",
                     text: """
                         Members reject a write that would take the prefix over a limit. Deletions, and writes that add nothing, are always
@@ -27,15 +27,11 @@ enum QuotaCommand {
                         .string("keys", "maximum number of keys"),
                         .string("bytes", "maximum size in bytes, such as 4096, 10MB or 1.5GiB"),
                         .bool("warn", "do not reject writes; only report an exceeded limit in the members' logs and metrics"),
-                    ]
-                ) { invocation throws(ExitError) in try set(CommandContext(invocation)) }.takingBytes,
-                Command("get <prefix>", "Show the quota of a prefix, and its usage") { invocation throws(ExitError) in
-                    try get(CommandContext(invocation))
-                }.takingBytes,
-                Command("list", "Show all quotas, and their usage") { invocation throws(ExitError) in try list(CommandContext(invocation)) },
-                Command("delete <prefix>", "Remove the quota of a prefix; its keys are kept") { invocation throws(ExitError) in
-                    try delete(CommandContext(invocation))
-                }.takingBytes,
+                    ], run: set
+                ).takingBytes,
+                Command.v3("get <prefix>", "Show the quota of a prefix, and its usage", run: get).takingBytes,
+                Command.v3("list", "Show all quotas, and their usage", run: list),
+                Command.v3("delete <prefix>", "Remove the quota of a prefix; its keys are kept", run: delete).takingBytes,
             ])
     }
 
@@ -80,8 +76,7 @@ enum QuotaCommand {
     }
 
     private static func list(_ context: CommandContext) throws(ExitError) {
-        let client = try context.client()
-        let stored = try attempt(explain) { () throws(ClientError) in try client.get(.prefix(QuotaRule.keyPrefix)) }.message.kvs
+        let stored = try context.call(explain) { client throws(ClientError) in try client.get(.prefix(QuotaRule.keyPrefix)) }.message.kvs
         var quotas: [QuotaStanding] = []
         for (position, pair) in stored.enumerated() { quotas.append(try QuotaStanding(pair, position: position, context)) }
         try QuotaStanding.print(quotas, asList: true, context.output)
@@ -106,8 +101,7 @@ enum QuotaCommand {
     // MARK: Arguments and errors
 
     private static func prefix(_ context: CommandContext, _ name: String) throws(ExitError) -> [UInt8] {
-        guard context.arguments.count == 1 else { throw .arguments("quota \(name) needs one argument: a prefix, or \"\" for all keys") }
-        return ByteText.bytes(context.arguments[0])
+        return try ByteText.bytes(context.argument(or: "quota \(name) needs one argument: a prefix, or \"\" for all keys"))
     }
 
     private static func limit(_ flag: String, _ context: CommandContext, _ parse: (String) -> Int64?, expected: String) throws(ExitError) -> Int64? {

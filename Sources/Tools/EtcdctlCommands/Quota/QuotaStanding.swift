@@ -56,11 +56,7 @@ struct QuotaStanding {
             simple: { quotas.isEmpty ? "" : table.text }, fields: { quotas.map(\.fields).joined(separator: "\n") }, table: { table },
             json: {
                 guard !asList else { return Output.jsonList(quotas) { $0.write(&$1) } }
-                return Output.json { json in
-                    json.open()
-                    quotas.first?.write(&json)
-                    json.close()
-                }
+                return Output.jsonObject { quotas.first?.write(&$0) }
             })
         try StandardStreams.checkOutput()
         for quota in quotas {

@@ -8,8 +8,10 @@ import EtcdWire
 import KeyTools
 import TextFormats
 
-/// Calls sitepb.Sites at single members: the given endpoints, and those that the members advertise. It never logs in, because that needs a quorum.
+/// Calls sitepb.Sites at the members that a `MemberSurvey` finds, and chooses one for each step. It never logs in, because that needs a quorum.
 final class SiteClient {
+    typealias Answer = MemberSurvey.Answer<Sitepb.SiteResponse>
+
     /// A member that has answered.
     struct Found {
         let endpoint: Endpoint
@@ -25,12 +27,12 @@ final class SiteClient {
     private(set) var refusals: [String] = []
     private(set) var members: [Etcdserverpb.Member] = []
     /// In the present poll, each of the given endpoints has answered or failed.
-    private(set) var hasHeardGiven: Bool = false
+    var hasHeardGiven: Bool { !survey.given.contains { $0.isAwaited(mayBeSlow: false) } }
     /// The members that have answered at one of the given endpoints. They may have answered sooner at an advertised one.
     private(set) var named: Set<UInt64> = []
     private let client: BlockingClient
     let given: [Endpoint]
-    private let login: (user: String, password: String)
+    private let survey: MemberSurvey
     private var chosen: Endpoint?
     /// The members that were asked without success, the latest last.
     private var passedOver: [Endpoint] = []
@@ -38,13 +40,12 @@ final class SiteClient {
     static let pollTimeout: Interval = .seconds(2)
 
     init(_ context: CommandContext) throws(ExitError) {
-        var configuration: ClientConfiguration = try context.client().configuration
+        client = try context.client()
         guard context.output.format == .simple else { throw context.output.unsupported }
-        login = (configuration.user, configuration.password)
-        (configuration.user, configuration.password) = ("", "")
-        client = try attempt { () throws(ClientError) in try BlockingClient(configuration) }
         patience = context.hasOwnTimeout ? context.invocation.duration("command-timeout") : .seconds(10)
-        client.timeout = patience.seconds
+        var options = MemberSurvey.Options(timeout: patience)
+        options.signsIn = false
+        survey = MemberSurvey(client, options)
         given = context.endpoints
     }
 
@@ -62,29 +63,21 @@ final class SiteClient {
     }
 
     func call(_ method: GRPCMethod, _ request: Sitepb.SiteRequest, at endpoint: Endpoint) throws(ClientError) -> Sitepb.SiteResponse {
-        try client.call(method, signed(request), on: client.channel(to: endpoint))
+        let address: SurveyAddress = survey.address(endpoint)
+        return try survey.ask(method, survey.signed(request, for: address), at: address).get()
     }
+
+    /// Why the password is not sent to this advertised URL; nil: it is.
+    func objection(to endpoint: Endpoint) -> String? { survey.address(endpoint).objection }
 
     /// Asks all endpoints at the same time, and does not wait for an endpoint that refuses connections.
-    func callAll(_ method: GRPCMethod, _ request: Sitepb.SiteRequest, at endpoints: [Endpoint]) -> [(
-        Endpoint, Result<Sitepb.SiteResponse, ClientError>
-    )] {
-        var outcomes: [Endpoint: Result<Bytes, GRPCStatus>] = [:]
-        for endpoint in Set(endpoints) {
-            client.channel(to: endpoint).unary(method, signed(request).encoded(), deadline: Clock.now + patience) { outcomes[endpoint] = $0 }
-        }
+    func callAll(_ method: GRPCMethod, _ request: Sitepb.SiteRequest, at endpoints: [Endpoint]) -> [(Endpoint, Answer)] {
+        var answers: [Endpoint: Answer] = [:]
+        let addresses: [SurveyAddress] = Set(endpoints).map(survey.address)
+        for address in addresses { survey.call(method, survey.signed(request, for: address), at: address) { answers[address.endpoint] = $0 } }
         // A given endpoint may belong to a member that is just starting.
-        func isDown(_ endpoint: Endpoint) -> Bool { !given.contains(endpoint) && client.channel(to: endpoint).hasFailedToConnect(mayBeSlow: true) }
-        while !endpoints.allSatisfy({ outcomes[$0] != nil || isDown($0) }) { pause() }
-        return endpoints.compactMap { endpoint in
-            outcomes[endpoint].map { outcome in (endpoint, Result { () throws(ClientError) in try Sitepb.SiteResponse(answer: outcome) }) }
-        }
-    }
-
-    private func signed(_ request: Sitepb.SiteRequest) -> Sitepb.SiteRequest {
-        var request: Sitepb.SiteRequest = request
-        (request.user, request.password) = login
-        return request
+        survey.wait { addresses.allSatisfy { answers[$0.endpoint] != nil || !given.contains($0.endpoint) && $0.hasFailedToConnect(mayBeSlow: true) } }
+        return endpoints.compactMap { endpoint in answers[endpoint].map { (endpoint, $0) } }
     }
 
     /// Repeats the call while the reason for its failure may pass, at another member if need be. `site`: the member should be at that one.
@@ -136,7 +129,7 @@ final class SiteClient {
 
     /// The time that a slow link adds to a poll. The nearest endpoint determines it, so that a distant site does not delay a takeover.
     private var allowance: Interval {
-        given.map { client.channel(to: $0) }.filter { $0.hasMember || $0.isHandshaking }.map(\.connectAllowance).min() ?? .zero
+        survey.given.map(\.channel).filter { $0.hasMember || $0.isHandshaking }.map(\.connectAllowance).min() ?? .zero
     }
 
     /// Asks all members at once for their state. Throws if none answers.
@@ -146,45 +139,33 @@ final class SiteClient {
         var deadline: Instant {
             start + (members.isEmpty ? max(timeout, min(client.configuration.limits.dialTimeout, patience)) : timeout) + allowance
         }
-        var (calls, outcomes): ([Endpoint: UnaryCall], [Endpoint: Result<Bytes, GRPCStatus>]) = ([:], [:])
-        var (failures, clusterID): ([Endpoint: ClientError], UInt64?) = ([:], nil)
-        var done: Set<Endpoint> = []
-        defer { for call in calls.values { call.cancel() } }
-        (found, hasHeardGiven) = ([:], false)
-        while !isEnough(), Clock.now < deadline {
-            for endpoint in given + members.flatMap(\.clientURLs).map({ Endpoint($0) }) where calls[endpoint] == nil {
-                let request: Bytes = signed(Sitepb.SiteRequest()).encoded()
-                calls[endpoint] = client.channel(to: endpoint).unary(.siteState, request, deadline: .distantFuture) { outcomes[endpoint] = $0 }
-            }
-            guard calls.keys.contains(where: { !done.contains($0) && client.channel(to: $0).connectionError == nil }) else { break }
-            if outcomes.isEmpty { client.loop.turn(until: min(deadline, Clock.now + .milliseconds(50))) }
-            for (endpoint, outcome) in exchange(&outcomes, with: [:]) {
-                done.insert(endpoint)
-                do throws(ClientError) { take(try Sitepb.SiteResponse(answer: outcome), from: endpoint, &clusterID) } catch {
-                    failures[endpoint] = error
-                }
-            }
-            hasHeardGiven = given.allSatisfy { done.contains($0) || client.channel(to: $0).connectionError != nil }
-        }
-        refusals = failures.filter { !Self.mayPass($0.value) }.map { "\($0.key) refuses: \(reason($0.value, at: $0.key))" }.ordered()
+        found = [:]
+        survey.reset()
+        defer { survey.reset() }
+        survey.addresses.forEach(askState)
+        survey.wait { isEnough() || Clock.now >= deadline || !survey.addresses.contains { $0.isAwaited(mayBeSlow: false) } }
+        refusals = survey.addresses.filter { $0.failure.map(Self.mayPass) == false }.map { "\($0.endpoint) refuses: \(reason($0))" }.ordered()
         guard found.isEmpty else { return }
         throw Self.failure(
             (refusals.isEmpty ? "no member answers: " : "no member accepts the call: ")
-                + given.map { "\($0): \(reason(failures[$0], at: $0))" }.joined(separator: "; "))
+                + survey.given.map { "\($0.endpoint): \(reason($0))" }.joined(separator: "; "))
     }
 
-    /// An advertised URL may lead to another cluster from here.
-    private func take(_ answer: Sitepb.SiteResponse, from endpoint: Endpoint, _ clusterID: inout UInt64?) {
-        guard let state = answer.state, let header = answer.header, header.clusterID == clusterID ?? header.clusterID else { return }
-        clusterID = header.clusterID
-        if given.contains(where: { $0.place == endpoint.place }) { named.insert(state.id) }
-        if found[state.id] == nil { found[state.id] = Found(endpoint: endpoint, state: state) }
-        members += answer.members.filter { listed in !members.contains { $0.id == listed.id } }
+    private func askState(at address: SurveyAddress) {
+        survey.call(.siteState, survey.signed(Sitepb.SiteRequest(), for: address), at: address, deadline: .distantFuture) { [self] (answer: Answer) in
+            guard let response = try? answer.get(), let state = response.state, survey.file(response.header, from: address) != nil else { return }
+            if given.contains(where: { $0.place == address.endpoint.place }) { named.insert(state.id) }
+            if found[state.id] == nil { found[state.id] = Found(endpoint: address.endpoint, state: state) }
+            members += response.members.filter { listed in !members.contains { $0.id == listed.id } }
+            survey.follow(members).forEach(askState)
+        }
     }
 
-    private func reason(_ error: ClientError?, at endpoint: Endpoint) -> String {
-        guard let error, !error.isTimeout else { return client.channel(to: endpoint).connectionError ?? "no answer within \(Self.pollTimeout.text)" }
+    private func reason(_ address: SurveyAddress) -> String {
+        guard let error = address.failure, !error.isTimeout else {
+            return address.channel.connectionError ?? "no answer within \(Self.pollTimeout.text)"
+        }
         if error.code == GRPCCode.unimplemented { return "it is upstream etcd, which has no sites" }
-        return error.description + (error.message.hasSuffix("user name is empty") ? "; give --user root" : "")
+        return error.description + (error.lacksUser ? "; give --user root" : "")
     }
 }

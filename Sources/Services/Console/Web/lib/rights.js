@@ -64,11 +64,6 @@ function writable() {
   return canWrite() && !isOnLearner() && known?.user === userName() ? known.writable : [];
 }
 
-/** Whether to offer changes of the cluster itself. @returns {boolean} */
-export function mayAdminister() {
-  return writable().length > 0 && known.isAdmin && !session.about.has_namespace;
-}
-
 /** @param {Uint8Array} key @returns {boolean} */
 export function mayWrite(key) {
   return writable().some(({ start, end }) => compare(start, key) <= 0 && (!end || compare(key, end) < 0));

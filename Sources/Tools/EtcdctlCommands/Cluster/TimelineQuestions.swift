@@ -3,24 +3,21 @@ import Doctor
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
-import EtcdNetwork
 import EtcdSystem
 import EtcdWire
 import KeyTools
 
-/// Asks the given endpoints and all members' client URLs for their timelines. It goes on without a login or the member list, since a lost quorum
-/// may deny both. The client's thread.
-struct TimelineSurvey {
+/// Has a `MemberSurvey` fetch the members' timelines. It continues without a login or the member list, since a lost quorum may deny both.
+/// The client's thread.
+struct TimelineQuestions {
     private let context: CommandContext
     private let client: BlockingClient
     private let patience: Interval
 
     init(_ context: CommandContext) throws(ExitError) {
         self.context = context
-        client = try context.client()
+        client = try context.quietClient()
         patience = context.invocation.duration("command-timeout")
-        // The result names each failure once.
-        if !context.bool("debug") { client.channel.onAttemptFailed = nil }
     }
 
     func run() throws(ExitError) -> ClusterTimeline {
@@ -28,7 +25,7 @@ struct TimelineSurvey {
         let list: Result<[Etcdserverpb.Member], ClientError> = listMembers(token: token)
         let members: [Etcdserverpb.Member] = (try? list.get()) ?? []
         let given: [Endpoint] = context.endpoints
-        let answers: [Endpoint: ClusterTimeline.Answer] = try ask(given + members.flatMap(\.clientURLs).map { Endpoint($0) }, token: token)
+        let answers: [Endpoint: ClusterTimeline.Answer] = try ask(members, token: token)
         func failure(at endpoint: Endpoint) -> String {
             if case .failure(let absence)? = answers[endpoint] { "\(endpoint): \(absence.reason)" } else { "another member answers at \(endpoint)" }
         }
@@ -41,7 +38,8 @@ struct TimelineSurvey {
             throw ExitError(ExitError.Status.error, DoctorReport.printable("no member tells its timeline: " + reasons))
         }
         if case .failure(let error) = list {
-            let cure: String = token == nil ? "log in with --user, or give all members in --endpoints" : "give all members in --endpoints"
+            let mayNeedLogin: Bool = token == nil && error.code != GRPCCode.failedPrecondition
+            let cure: String = mayNeedLogin ? "log in with --user, or give all members in --endpoints" : "give all members in --endpoints"
             Terminal.warn(
                 "only the given endpoints were asked, and members have no names, because no "
                     + "endpoint returned the member list (\(error.message)): \(cure)")
@@ -76,47 +74,28 @@ struct TimelineSurvey {
     }
 
     private func listMembers(token: String?) -> Result<[Etcdserverpb.Member], ClientError> {
-        var configuration: ClientConfiguration = client.configuration
-        (configuration.user, configuration.password, configuration.token) = ("", "", token)
-        let channel = Channel(client.loop, configuration)
+        let channel = Channel(client.loop, client.configuration.withoutUser(token: token))
         defer { channel.close() }
         do throws(ClientError) {
             let list = try client.call(.memberList, Etcdserverpb.MemberListRequest(), returning: Etcdserverpb.MemberListResponse.self, on: channel)
+            guard list.header != nil else { throw ClientError(code: GRPCCode.failedPrecondition, message: "a proxy lists only itself") }
             return .success(list.members.ordered { ($0.name, $0.id) < ($1.name, $1.id) })
         } catch { return .failure(error) }
     }
 
-    private func ask(_ endpoints: [Endpoint], token: String?) throws(ExitError) -> [Endpoint: ClusterTimeline.Answer] {
+    private func ask(_ members: [Etcdserverpb.Member], token: String?) throws(ExitError) -> [Endpoint: ClusterTimeline.Answer] {
         let http = PooledHTTPClient(client.loop, dialer: try context.httpDialer(client))
         defer { http.close() }
-        func usesTLS(_ endpoint: Endpoint) -> Bool { endpoint.isTLS || endpoint.isIndifferentToTLS && client.configuration.security.isDefault }
-        let requiresTLS: Bool = context.endpoints.contains(where: usesTLS)
+        let survey = MemberSurvey(client, MemberSurvey.Options())
+        let requiresTLS: Bool = context.endpoints.contains(where: client.configuration.usesTLS)
         var answers: [Endpoint: ClusterTimeline.Answer] = [:]
-        let distinct: Set<Endpoint> = Set(endpoints)
-        for endpoint in distinct {
-            guard case .tcp = endpoint.place, let url = try? TransportURL((usesTLS(endpoint) ? "https://" : "http://") + endpoint.authority) else {
-                answers[endpoint] = .failure(.init("it is not a TCP address"))
-                continue
-            }
+        for address in survey.addresses + survey.follow(members) {
             var request = HTTP1ClientRequest("GET", ClusterTimeline.path)
-            if let token, usesTLS(endpoint) || !requiresTLS {
-                request = HTTP1ClientRequest("GET", ClusterTimeline.path, headers: [("Authorization", token)])
-            }
-            (request.deadline, request.lookupTimeout) = (patience, patience)
-            http.send(request, to: [url], bodyBytesMax: 8 << 20) { answers[endpoint] = ClusterTimeline.answer($0) }
+            if let token, client.configuration.usesTLS(address.endpoint) || !requiresTLS { request.headers.append(("Authorization", token)) }
+            request.deadline = patience
+            survey.fetch(request, at: address, with: http, patience: patience) { answers[address.endpoint] = ClusterTimeline.answer($0) }
         }
-        while answers.count < distinct.count { client.loop.turn() }
+        survey.wait { answers.count == survey.addresses.count }
         return answers
-    }
-}
-
-extension CommandContext {
-    /// For the members' HTTP pages, with the client's certificates.
-    func httpDialer(_ client: BlockingClient) throws(ExitError) -> Dialer {
-        let dialer: Dialer
-        do throws(ClientError) { dialer = try client.configuration.security.makeDialer(application: nil) } catch {
-            throw .arguments(error.description)
-        }
-        return text("discovery-srv").isEmpty || bool("insecure-discovery") ? dialer : dialer.expecting(text("discovery-srv"))
     }
 }

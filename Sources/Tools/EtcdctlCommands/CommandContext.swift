@@ -42,7 +42,28 @@ final class CommandContext {
     func text(_ name: String) -> String { invocation.text(name) }
     func int(_ name: String) -> Int64 { invocation.int(name) }
 
+    /// The only argument. `complaint` is the error for any other number of arguments.
+    func argument(or complaint: String) throws(ExitError) -> String {
+        guard arguments.count == 1 else { throw .arguments(complaint) }
+        return arguments[0]
+    }
+
     // MARK: The client
+
+    /// Makes calls whose failure ends the tool; `explain` can add to the error's text.
+    func call<Value>(_ explain: (String) -> String = { $0 }, _ body: (BlockingClient) throws(ClientError) -> Value) throws(ExitError) -> Value {
+        let client: BlockingClient = try client()
+        return try attempt(explain) { () throws(ClientError) in try body(client) }
+    }
+
+    /// Makes a call whose response has nothing but a header, and confirms it with `sentence`.
+    func change<Response: WireMessage>(
+        _ sentence: String, _ header: (Response) -> Etcdserverpb.ResponseHeader?, _ body: (BlockingClient) throws(ClientError) -> Response
+    ) throws(ExitError) {
+        let response: Response = try call({ $0 }, body)
+        let fields: String = Output.fields(header(response))
+        try output.print(response, simple: { Array((sentence + "\n").utf8) }, fields: { fields })
+    }
 
     /// For a command that runs until it is stopped. Like the library, it leaves a silent member for another, unless the keep-alive flags say when.
     func lastingClient() throws(ExitError) -> BlockingClient { try client(silence: SilenceLimits()) }
@@ -75,6 +96,22 @@ final class CommandContext {
         } catch {
             throw ExitError(ExitError.Status.badConnection, error.description)
         }
+    }
+
+    /// For a command whose output names each failure itself. Failed attempts are logged only with --debug.
+    func quietClient() throws(ExitError) -> BlockingClient {
+        let client: BlockingClient = try client()
+        if !bool("debug") { client.channel.onAttemptFailed = nil }
+        return client
+    }
+
+    /// For the members' HTTP pages, with the client's certificates.
+    func httpDialer(_ client: BlockingClient) throws(ExitError) -> Dialer {
+        let dialer: Dialer
+        do throws(ClientError) { dialer = try client.configuration.security.makeDialer(application: nil) } catch {
+            throw .arguments(error.description)
+        }
+        return text("discovery-srv").isEmpty || bool("insecure-discovery") ? dialer : dialer.expecting(text("discovery-srv"))
     }
 
     /// etcd's tool connects and logs in within --dial-timeout, before --command-timeout starts. Here both are part of the first call, so that

@@ -10,7 +10,7 @@ enum AuthCommand {
     }
 
     private static var enable: Command {
-        Command(
+        Command.v3(
             "enable", "Require a user with permissions for every request",
             text: """
                 A user called root must exist. That user is granted the role root, which permits everything, if it does not have the
@@ -21,11 +21,9 @@ enum AuthCommand {
                 etcdctl auth enable
                 etcdctl --user root role add reader
                 """
-        ) { invocation throws(ExitError) in
-            let context = CommandContext(invocation)
+        ) { context throws(ExitError) in
             guard context.arguments.isEmpty else { throw .arguments("auth enable command does not accept any arguments") }
-            let client = try context.client()
-            try attempt { () throws(ClientError) in
+            try context.call { client throws(ClientError) in
                 do throws(ClientError) { _ = try client.authEnable() } catch {
                     guard error.known == .rootRoleNotExist else { throw error }
                     try makeRoot(client)
@@ -45,25 +43,21 @@ enum AuthCommand {
     }
 
     private static var disable: Command {
-        Command("disable", "Disable authentication, and serve requests from any client", text: "Users and roles are kept.") {
-            invocation throws(ExitError) in
-            let context = CommandContext(invocation)
+        Command.v3("disable", "Disable authentication, and serve requests from any client", text: "Users and roles are kept.") {
+            context throws(ExitError) in
             guard context.arguments.isEmpty else { throw .arguments("auth disable command does not accept any arguments") }
-            let client = try context.client()
-            try attempt { () throws(ClientError) in _ = try client.authDisable() }
+            try context.call { client throws(ClientError) in _ = try client.authDisable() }
             Terminal.print("Authentication Disabled\n")
         }.countingItsArguments
     }
 
     private static var status: Command {
-        Command(
+        Command.v3(
             "status", "Show whether authentication is on",
             text: "The revision grows with each change of users, roles and permissions."
-        ) { invocation throws(ExitError) in
-            let context = CommandContext(invocation)
+        ) { context throws(ExitError) in
             guard context.arguments.isEmpty else { throw .arguments("auth status command does not accept any arguments") }
-            let client = try context.client()
-            let response = try attempt { () throws(ClientError) in try client.authStatus() }
+            let response = try context.call { client throws(ClientError) in try client.authStatus() }
             try context.output.print(
                 response, simple: { Array("Authentication Status: \(response.enabled)\nAuthRevision: \(response.authRevision)\n".utf8) })
         }.countingItsArguments

@@ -13,45 +13,32 @@ enum RoleCommand {
     }
 
     private static var add: Command {
-        Command(
+        Command.v3(
             "add <role name>", "Add a role, which permits nothing yet", examples: "etcdctl --user root role add reader"
-        ) { invocation throws(ExitError) in
-            let context = CommandContext(invocation)
-            guard context.arguments.count == 1 else { throw .arguments("role add command requires role name as its argument") }
-            let name = context.arguments[0]
-            let client = try context.client()
-            let response = try attempt { () throws(ClientError) in try client.roleAdd(name) }
-            try context.output.print(response, simple: { Array("Role \(name) created\n".utf8) }, fields: { Output.fields(response.header) })
+        ) { context throws(ExitError) in
+            let name = try context.argument(or: "role add command requires role name as its argument")
+            try context.change("Role \(name) created", \.header) { client throws(ClientError) in try client.roleAdd(name) }
         }
     }
 
     private static var delete: Command {
-        Command("delete <role name>", "Delete a role, and take it from all users") { invocation throws(ExitError) in
-            let context = CommandContext(invocation)
-            guard context.arguments.count == 1 else { throw .arguments("role delete command requires role name as its argument") }
-            let name = context.arguments[0]
-            let client = try context.client()
-            let response = try attempt { () throws(ClientError) in try client.roleDelete(name) }
-            try context.output.print(response, simple: { Array("Role \(name) deleted\n".utf8) }, fields: { Output.fields(response.header) })
+        Command.v3("delete <role name>", "Delete a role, and take it from all users") { context throws(ExitError) in
+            let name = try context.argument(or: "role delete command requires role name as its argument")
+            try context.change("Role \(name) deleted", \.header) { client throws(ClientError) in try client.roleDelete(name) }
         }
     }
 
     private static var get: Command {
-        Command("get <role name>", "Show what a role permits") { invocation throws(ExitError) in
-            let context = CommandContext(invocation)
-            guard context.arguments.count == 1 else { throw .arguments("role get command requires role name as its argument") }
-            let name = context.arguments[0]
-            let client = try context.client()
-            try print(name, try attempt { () throws(ClientError) in try client.roleGet(name) }, context.output)
+        Command.v3("get <role name>", "Show what a role permits") { context throws(ExitError) in
+            let name = try context.argument(or: "role get command requires role name as its argument")
+            try print(name, try context.call { client throws(ClientError) in try client.roleGet(name) }, context.output)
         }
     }
 
     private static var list: Command {
-        Command("list", "List the roles") { invocation throws(ExitError) in
-            let context = CommandContext(invocation)
+        Command.v3("list", "List the roles") { context throws(ExitError) in
             guard context.arguments.isEmpty else { throw .arguments("role list command requires no arguments") }
-            let client = try context.client()
-            let response = try attempt { () throws(ClientError) in try client.roleList() }
+            let response = try context.call { client throws(ClientError) in try client.roleList() }
             try context.output.print(
                 response, simple: { Array(response.roles.map { $0 + "\n" }.joined().utf8) },
                 fields: { Output.fields(response.header) + "\"Roles\" :\(response.roles.map { " " + GoText.quote($0) }.joined())\n" })

@@ -7,7 +7,7 @@ import KeyTools
 /// The commands that change what a role permits.
 enum RolePermission {
     static var grant: Command {
-        Command(
+        Command.v3(
             "grant-permission [options] <role name> <permission type> <key> [endkey]", "Permit a role to read or write keys",
             text: """
                 The permission type is read, write or readwrite. With endkey, the permission covers all keys from <key> up to, but not
@@ -17,35 +17,31 @@ enum RolePermission {
                 etcdctl --user root role grant-permission reader read --prefix /services/
                 etcdctl --user root role grant-permission writer readwrite color
                 """, flags: flags("permit")
-        ) { invocation throws(ExitError) in
-            let context = CommandContext(invocation)
+        ) { context throws(ExitError) in
             let arguments = context.arguments
             guard arguments.count >= 3 else {
                 throw .arguments("role grant command requires role name, permission type, and key [endkey] as its argument")
             }
             let kind = try kind(arguments[1])
-            let range = try range(arguments[2...], invocation)
-            let client = try context.client()
-            let response = try attempt { () throws(ClientError) in try client.roleGrantPermission(arguments[0], range, kind) }
-            try context.output.print(
-                response, simple: { Array("Role \(arguments[0]) updated\n".utf8) }, fields: { Output.fields(response.header) })
+            let range = try range(arguments[2...], context.invocation)
+            try context.change("Role \(arguments[0]) updated", \.header) { client throws(ClientError) in
+                try client.roleGrantPermission(arguments[0], range, kind)
+            }
         }.taking(atMost: 4)
     }
 
     static var revoke: Command {
-        Command(
+        Command.v3(
             "revoke-permission <role name> <key> [endkey]", "Take a permission from a role",
             text: "Specify the same range that was granted; a part of a range cannot be revoked.",
             examples: "etcdctl --user root role revoke-permission reader --prefix /services/", flags: flags("revoke")
-        ) { invocation throws(ExitError) in
-            let context = CommandContext(invocation)
+        ) { context throws(ExitError) in
             let arguments = context.arguments
             guard arguments.count >= 2 else {
                 throw .arguments("role revoke-permission command requires role name and key [endkey] as its argument")
             }
-            let range = try range(arguments[1...], invocation)
-            let client = try context.client()
-            let response = try attempt { () throws(ClientError) in try client.roleRevokePermission(arguments[0], range) }
+            let range = try range(arguments[1...], context.invocation)
+            let response = try context.call { client throws(ClientError) in try client.roleRevokePermission(arguments[0], range) }
             try context.output.print(
                 response, simple: { revoked(arguments[0], arguments[1], range.end) }, fields: { Output.fields(response.header) })
         }.taking(atMost: 3)

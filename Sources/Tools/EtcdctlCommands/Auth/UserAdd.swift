@@ -8,7 +8,7 @@ import TextFormats
 /// The two commands that set a password.
 enum UserAdd {
     static var command: Command {
-        Command(
+        Command.v3(
             "add <user name or user:password> [options]", "Add a user",
             text: """
                 Prompts for the password, unless it is given with the name or as a flag, where other users of this machine may see it.
@@ -23,29 +23,26 @@ enum UserAdd {
                 .string("new-user-password", "the new user's password"),
                 .bool("no-password", "the user has no password, and authenticates with a client certificate whose common name is the user name"),
             ]
-        ) { invocation throws(ExitError) in
-            let context = CommandContext(invocation)
+        ) { context throws(ExitError) in
             guard context.arguments.count == 1 else { throw .arguments("user add command requires user name as its argument") }
             let (name, password) = try account(context)
-            let client = try context.client()
-            let response = try attempt { () throws(ClientError) in try client.userAdd(name, password: password) }
-            try context.output.print(response, simple: { Array("User \(name) created\n".utf8) }, fields: { Output.fields(response.header) })
+            try context.change("User \(name) created", \.header) { client throws(ClientError) in try client.userAdd(name, password: password) }
         }
     }
 
     static var passwd: Command {
-        Command(
+        Command.v3(
             "passwd <user name> [options]", "Change the password of a user",
             text: "Tokens that the user got with the old password are no longer accepted.", examples: "etcdctl --user root user passwd alice",
             flags: [.bool("interactive", default: true, "ask for the password twice; with false, read it once from standard input")]
-        ) { invocation throws(ExitError) in
-            let context = CommandContext(invocation)
-            guard context.arguments.count == 1 else { throw .arguments("user passwd command requires user name as its argument") }
-            let name = context.arguments[0]
+        ) { context throws(ExitError) in
+            let name = try context.argument(or: "user passwd command requires user name as its argument")
             let password = try password(of: name, context)
-            let client = try context.client()
-            let response = try attempt { () throws(ClientError) in try client.userChangePassword(name, password) }
-            try context.output.print(response, simple: { Array("Password updated\n".utf8) }, fields: { Output.fields(response.header) })
+            guard !password.isEmpty else {
+                throw .arguments(
+                    "the first line of standard input is empty, and \(GoText.quote(name)) could not log in with it; write the password there")
+            }
+            try context.change("Password updated", \.header) { client throws(ClientError) in try client.userChangePassword(name, password) }
         }
     }
 

@@ -12,26 +12,19 @@ enum UserCommand {
     }
 
     private static var delete: Command {
-        Command("delete <user name>", "Delete a user", examples: "etcdctl --user root user delete alice") { invocation throws(ExitError) in
-            let context = CommandContext(invocation)
-            guard context.arguments.count == 1 else { throw .arguments("user delete command requires user name as its argument") }
-            let name = context.arguments[0]
-            let client = try context.client()
-            let response = try attempt { () throws(ClientError) in try client.userDelete(name) }
-            try context.output.print(response, simple: { Array("User \(name) deleted\n".utf8) }, fields: { Output.fields(response.header) })
+        Command.v3("delete <user name>", "Delete a user", examples: "etcdctl --user root user delete alice") { context throws(ExitError) in
+            let name = try context.argument(or: "user delete command requires user name as its argument")
+            try context.change("User \(name) deleted", \.header) { client throws(ClientError) in try client.userDelete(name) }
         }
     }
 
     private static var get: Command {
-        Command(
+        Command.v3(
             "get <user name> [options]", "Show the roles of a user", examples: "etcdctl --user root user get alice --detail",
             flags: [.bool("detail", "also show what each role permits")]
-        ) { invocation throws(ExitError) in
-            let context = CommandContext(invocation)
-            guard context.arguments.count == 1 else { throw .arguments("user get command requires user name as its argument") }
-            let name = context.arguments[0]
-            let client = try context.client()
-            let response = try attempt { () throws(ClientError) in try client.userGet(name) }
+        ) { context throws(ExitError) in
+            let name = try context.argument(or: "user get command requires user name as its argument")
+            let response = try context.call { client throws(ClientError) in try client.userGet(name) }
             guard context.bool("detail") else {
                 return try context.output.print(
                     response, simple: { Array("User: \(name)\nRoles:\(response.roles.map { " " + $0 }.joined())\n".utf8) })
@@ -39,49 +32,41 @@ enum UserCommand {
             Terminal.print("User: \(name)\n")
             for role in response.roles {
                 Terminal.print("\n")
-                let permissions = try attempt { () throws(ClientError) in try client.roleGet(role) }
+                let permissions = try context.call { client throws(ClientError) in try client.roleGet(role) }
                 try RoleCommand.print(role, permissions, context.output)
             }
         }
     }
 
     private static var list: Command {
-        Command("list", "List the users") { invocation throws(ExitError) in
-            let context = CommandContext(invocation)
+        Command.v3("list", "List the users") { context throws(ExitError) in
             guard context.arguments.isEmpty else { throw .arguments("user list command requires no arguments") }
-            let client = try context.client()
-            let response = try attempt { () throws(ClientError) in try client.userList() }
+            let response = try context.call { client throws(ClientError) in try client.userList() }
             try context.output.print(response, simple: { Array(response.users.map { $0 + "\n" }.joined().utf8) })
         }.countingItsArguments
     }
 
     private static var grantRole: Command {
-        Command(
+        Command.v3(
             "grant-role <user name> <role name>", "Give a user all that a role permits", examples: "etcdctl --user root user grant-role alice reader"
-        ) { invocation throws(ExitError) in
-            let context = CommandContext(invocation)
+        ) { context throws(ExitError) in
             let arguments = context.arguments
             guard arguments.count == 2 else { throw .arguments("user grant command requires user name and role name as its argument") }
-            let client = try context.client()
-            let response = try attempt { () throws(ClientError) in try client.userGrantRole(arguments[0], arguments[1]) }
-            try context.output.print(
-                response, simple: { Array("Role \(arguments[1]) is granted to user \(arguments[0])\n".utf8) },
-                fields: { Output.fields(response.header) })
+            try context.change("Role \(arguments[1]) is granted to user \(arguments[0])", \.header) { client throws(ClientError) in
+                try client.userGrantRole(arguments[0], arguments[1])
+            }
         }
     }
 
     private static var revokeRole: Command {
-        Command(
+        Command.v3(
             "revoke-role <user name> <role name>", "Take a role from a user", examples: "etcdctl --user root user revoke-role alice reader"
-        ) { invocation throws(ExitError) in
-            let context = CommandContext(invocation)
+        ) { context throws(ExitError) in
             let arguments = context.arguments
             guard arguments.count == 2 else { throw .arguments("user revoke-role requires user name and role name as its argument") }
-            let client = try context.client()
-            let response = try attempt { () throws(ClientError) in try client.userRevokeRole(arguments[0], arguments[1]) }
-            try context.output.print(
-                response, simple: { Array("Role \(arguments[1]) is revoked from user \(arguments[0])\n".utf8) },
-                fields: { Output.fields(response.header) })
+            try context.change("Role \(arguments[1]) is revoked from user \(arguments[0])", \.header) { client throws(ClientError) in
+                try client.userRevokeRole(arguments[0], arguments[1])
+            }
         }
     }
 }

@@ -1,4 +1,5 @@
 import CommandLine
+import Doctor
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
@@ -15,14 +16,13 @@ enum CheckDatascale {
     private static let valueBytes = 1024
 
     static var command: Command {
-        Command(
+        Command.v3(
             "datascale [options]", "Store many keys, and measure how much memory a member uses for them",
             text: """
                 Stores 10,000 (s), 100,000 (m), 1,000,000 (l) or 3,000,000 (xl) values of 1 KiB, and deletes them afterwards.
                 Measurements come from /metrics on the first endpoint.
                 """, examples: "etcdctl check datascale --load=s", flags: CheckSteps.flags(prefix: "/etcdctl-check-datascale/")
-        ) { invocation throws(ExitError) in
-            let context = CommandContext(invocation)
+        ) { context throws(ExitError) in
             let load = try CheckSteps.load(
                 context, small: Load(keys: 10_000, clients: 50), medium: Load(keys: 100_000, clients: 200),
                 large: Load(keys: 1_000_000, clients: 500), extraLarge: Load(keys: 3_000_000, clients: 1000))
@@ -67,7 +67,12 @@ enum CheckDatascale {
         do throws(HTTP1ClientFailure) {
             guard let url = try? TransportURL(text) else { throw HTTP1ClientFailure(.connect, "not a URL") }
             guard let dialer = try? security.makeDialer(application: nil) else { throw HTTP1ClientFailure(.connect, "TLS cannot be used") }
-            return try MetricsProbe.read("process_resident_memory_bytes", at: url, dialer)
+            var request = HTTP1ClientRequest("GET", "/metrics")
+            request.limitSilence(to: .seconds(10))
+            let page: PooledHTTPClient.Response = try PooledHTTPClient.sendNow(request, to: [url], dialer: dialer, bodyBytesMax: .max).get()
+            guard page.status == 200 else { throw HTTP1ClientFailure(.malformed, "HTTP status \(page.status)") }
+            if let bytes = ScrapedMetrics(page: page.body.array)[.residentMemory] { return bytes }
+            throw HTTP1ClientFailure(.malformed, "it has no \(ScrapedMetrics.Name.residentMemory.rawValue)")
         } catch {
             throw ExitError(ExitError.Status.error, "could not read the memory of \(endpoint) from \(text)/metrics: \(error)")
         }

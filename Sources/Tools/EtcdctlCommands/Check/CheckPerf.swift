@@ -13,14 +13,13 @@ enum CheckPerf {
     private static let seconds = 60
 
     static var command: Command {
-        Command(
+        Command.v3(
             "perf [options]", "Write for a minute, and evaluate the performance",
             text: """
                 Writes 150 (s), 1000 (m), 8000 (l) or 15000 (xl) values of 1 KiB per second, and deletes them afterwards. The load
                 affects other clients of the cluster.
                 """, examples: "etcdctl check perf --load=m", flags: CheckSteps.flags(prefix: "/etcdctl-check-perf/")
-        ) { invocation throws(ExitError) in
-            let context = CommandContext(invocation)
+        ) { context throws(ExitError) in
             let load = try CheckSteps.load(
                 context, small: Load(writesPerSecond: 150, clients: 50), medium: Load(writesPerSecond: 1000, clients: 200),
                 large: Load(writesPerSecond: 8000, clients: 500), extraLarge: Load(writesPerSecond: 15000, clients: 1000))

@@ -8,7 +8,7 @@ import KeyTools
 
 enum ElectCommand {
     static var command: Command {
-        Command(
+        Command.v3(
             "elect [options] <election-name> [proposal]", "Take part in a leader election, or observe it",
             text: """
                 With a proposal, the command waits until all earlier candidates are gone, prints the leader's key and the proposal, and
@@ -19,8 +19,7 @@ enum ElectCommand {
                 etcdctl elect scheduler "$(hostname)"
                 etcdctl elect -l scheduler
                 """, flags: [.bool("listen", "l", "print the leader, without becoming a candidate")]
-        ) { invocation throws(ExitError) in
-            let context = CommandContext(invocation)
+        ) { context throws(ExitError) in
             let words = context.arguments
             guard (1...2).contains(words.count) else {
                 throw .arguments("elect takes one election name argument and an optional proposal argument")
@@ -61,7 +60,7 @@ enum ElectCommand {
                     $0.header = leader.header
                     $0.kvs = [pair]
                 }
-                do throws(ExitError) { try GetCommand.print(shown, output) } catch { failure = error }
+                do throws(ExitError) { try output.print(shown) { $0.add(shown) } } catch { failure = error }
             case .ended: failure = ExitError(ExitError.Status.error, "elect: observer lost")
             case .failed(let error): failure = error.exit
             }

@@ -12,7 +12,7 @@ import TextFormats
 /// command, `lock` exits with 255.
 enum LockCommand {
     static var command: Command {
-        Command(
+        Command.v3(
             "lock [options] <lockname> [-- command [argument...]]", "Acquire a lock that only one client at a time can hold",
             text: """
                 Waits until the lock is free. Without a command, etcdctl prints the lock's key, and holds the lock until it is
@@ -29,8 +29,7 @@ enum LockCommand {
                 etcdctl lock nightly-report --ttl=30
                 """,
             flags: [.int("ttl", default: 10, "seconds until the lock is released if this process loses contact with the cluster")]
-        ) { invocation throws(ExitError) in
-            let context = CommandContext(invocation)
+        ) { context throws(ExitError) in
             guard let name = context.arguments.first else {
                 throw .arguments("lock takes a lock name argument and an optional command to execute")
             }
@@ -85,7 +84,7 @@ extension LeasedSession {
         do throws(ExitError) {
             let response = try attempt { () throws(ClientError) in try client.get(.key(key)) }
             guard !response.keyValues.isEmpty else { throw ExitError(ExitError.Status.error, "lock lost on init") }
-            try GetCommand.print(response.message, output)
+            try output.print(response.message) { $0.add(response.message) }
         } catch {
             end()
             throw error

@@ -6,7 +6,7 @@ import TextFormats
 
 enum CompactionCommand {
     static var command: Command {
-        Command(
+        Command.v3(
             "compaction [options] <revision>", "Forget the history before a revision",
             text: """
                 Keys keep the value that they had at the revision, and all later values. Earlier revisions can no longer be read or
@@ -14,8 +14,7 @@ enum CompactionCommand {
                 """,
             examples: "etcdctl compaction 1500",
             flags: [.bool("physical", "wait until the database has removed the old values")]
-        ) { invocation throws(ExitError) in
-            let context = CommandContext(invocation)
+        ) { context throws(ExitError) in
             guard context.arguments.count == 1 else { throw .arguments("compaction command needs 1 argument") }
             let revision: Int64
             do throws(GoTextError) { revision = try GoText.int(context.arguments[0], radix: 10) } catch {

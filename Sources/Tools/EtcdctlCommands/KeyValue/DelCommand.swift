@@ -24,7 +24,7 @@ enum DelCommand {
             let request = try parse(invocation)
             let client = try context.client()
             let response = try attempt { () throws(ClientError) in try client.delete(request.range, previous: request.previous) }
-            try print(response.message, context.output)
+            try context.output.print(response.message) { $0.add(response.message) }
         }.takingBytes
     }
 
@@ -78,20 +78,5 @@ enum DelCommand {
         if word.first.map(dashes.contains) == true, name.first?.isLetter == true { return "the \(position) argument looks like a mistyped flag" }
         guard case .tcp = Endpoint(word).place else { return nil }
         return "the \(position) argument looks like an address; --endpoints takes a list without spaces"
-    }
-
-    static func simple(_ response: Etcdserverpb.DeleteRangeResponse, _ output: Output) -> [UInt8] {
-        Array("\(response.deleted)\n".utf8) + output.pairs(response.prevKvs)
-    }
-
-    private static func print(_ response: Etcdserverpb.DeleteRangeResponse, _ output: Output) throws(ExitError) {
-        try output.print(
-            response, simple: { simple(response, output) },
-            fields: { fields(response) })
-    }
-
-    static func fields(_ response: Etcdserverpb.DeleteRangeResponse) -> String {
-        Output.fields(response.header) + "\"Deleted\" : \(response.deleted)\n"
-            + Output.fields("Prev", response.prevKvs)
     }
 }

@@ -36,7 +36,7 @@ enum GetCommand {
             if valueOnly, context.output.format != .simple {
                 throw .arguments("print-value-only is only for `--write-out=simple`")
             }
-            try print(message, context.output, keysOnly: request.options.keysOnly, valueOnly: valueOnly)
+            try context.output.print(message) { $0.add(message, keysOnly: request.options.keysOnly, valuesOnly: valueOnly) }
         }.taking(atMost: 2).takingBytes
     }
 
@@ -49,7 +49,9 @@ enum GetCommand {
             try client.get(request.range, request.options) { piece in
                 let message = piece.message
                 if output.format == .simple {
-                    Terminal.print(simple(message, output, keysOnly: request.options.keysOnly, valueOnly: valueOnly))
+                    var printer: KeyPrinter = KeyPrinter(output)
+                    printer.add(message, keysOnly: request.options.keysOnly, valuesOnly: valueOnly)
+                    printer.flush()
                 } else {
                     whole.kvs += message.kvs
                 }
@@ -130,21 +132,5 @@ enum GetCommand {
         // Sorting without an order means ascending. Results are in ascending order of their keys by default.
         if !target.isEmpty, options.order == .none, options.target != .key { options.order = .ascending }
         if options.target == .key, options.order == .ascending { options.order = .none }
-    }
-
-    static func simple(_ response: Etcdserverpb.RangeResponse, _ output: Output, keysOnly: Bool = false, valueOnly: Bool = false) -> [UInt8] {
-        output.pairs(response.kvs, keyOnly: keysOnly, valueOnly: valueOnly)
-    }
-
-    static func fields(_ response: Etcdserverpb.RangeResponse) -> String {
-        Output.fields(response.header) + Output.fields("", response.kvs)
-            + "\"More\" : \(response.more)\n\"Count\" : \(response.count)\n"
-    }
-
-    static func print(
-        _ response: Etcdserverpb.RangeResponse, _ output: Output, keysOnly: Bool = false, valueOnly: Bool = false
-    ) throws(ExitError) {
-        try output.print(
-            response, simple: { simple(response, output, keysOnly: keysOnly, valueOnly: valueOnly) }, fields: { fields(response) })
     }
 }

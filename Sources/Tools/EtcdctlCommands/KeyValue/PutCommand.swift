@@ -25,7 +25,7 @@ enum PutCommand {
             let request = try parse(invocation) { () throws(ExitError) in try StandardStreams.readInput() }
             let client = try context.client()
             let response = try attempt { () throws(ClientError) in try client.put(request.key, request.value, request.options) }
-            try print(response.message, context.output)
+            try context.output.print(response.message) { $0.add(response.message) }
         }.taking(atMost: 2).takingBytes
     }
 
@@ -68,19 +68,5 @@ enum PutCommand {
             throw .arguments("bad lease ID (\(error)), expecting ID in Hex")
         }
         return Request(key: ByteText.bytes(key), value: value, options: options)
-    }
-
-    static func simple(_ response: Etcdserverpb.PutResponse, _ output: Output) -> [UInt8] {
-        Array("OK\n".utf8) + (response.prevKv.map { output.pair($0) } ?? [])
-    }
-
-    private static func print(_ response: Etcdserverpb.PutResponse, _ output: Output) throws(ExitError) {
-        try output.print(
-            response, simple: { simple(response, output) },
-            fields: { fields(response) })
-    }
-
-    static func fields(_ response: Etcdserverpb.PutResponse) -> String {
-        Output.fields(response.header) + (response.prevKv.map { Output.fields("Prev", $0) } ?? "")
     }
 }

@@ -42,7 +42,7 @@ enum TxnCommand {
             let response = try attempt { () throws(ClientError) in
                 try client.transaction(if: comparisons, then: success, else: failure).message
             }
-            try print(response, context.output)
+            try context.output.print(response, json: { json(response, &$0) }, keys: { $0.add(response) })
         }.countingItsArguments
     }
 
@@ -61,40 +61,6 @@ enum TxnCommand {
             let text: String = Words.trimmed(line)
             if text.isEmpty { return lines }
             lines.append(text)
-        }
-    }
-
-    private static func print(_ response: Etcdserverpb.TxnResponse, _ output: Output) throws(ExitError) {
-        try output.print(
-            response, simple: { simple(response, output) },
-            fields: {
-                Output.fields(response.header) + "\"Succeeded\" : \(response.succeeded)\n"
-                    + response.responses.map(fields).joined()
-            }, json: { Output.json { json(response, &$0) } })
-    }
-
-    private static func simple(_ response: Etcdserverpb.TxnResponse, _ output: Output) -> [UInt8] {
-        var text = Array((response.succeeded ? "SUCCESS\n" : "FAILURE\n").utf8)
-        for item in response.responses {
-            text.append(UInt8(ascii: "\n"))
-            switch item.response {
-            case .responseRange(let range)?: text += GetCommand.simple(range, output)
-            case .responsePut(let put)?: text += PutCommand.simple(put, output)
-            case .responseDeleteRange(let delete)?: text += DelCommand.simple(delete, output)
-            case .responseTxn(let inner)?: text += simple(inner, output)
-            case nil: break
-            }
-        }
-        return text
-    }
-
-    private static func fields(_ item: Etcdserverpb.ResponseOp) -> String {
-        switch item.response {
-        case .responseRange(let range)?: GetCommand.fields(range)
-        case .responsePut(let put)?: PutCommand.fields(put)
-        case .responseDeleteRange(let delete)?: DelCommand.fields(delete)
-        case .responseTxn(let inner)?: Output.fields(inner.header) + "\"Succeeded\" : \(inner.succeeded)\n" + inner.responses.map(fields).joined()
-        case nil: ""
         }
     }
 

@@ -7,14 +7,13 @@ import TextFormats
 
 enum LeaseGrant {
     static var command: Command {
-        Command(
+        Command.v3(
             "grant <ttl>", "Create a lease that lasts for the given number of seconds",
             text: """
                 `etcdctl put --lease` attaches keys to the lease. Unless the lease is renewed in time, it expires and its keys are
                 deleted. A very short TTL is raised to the cluster's minimum; the response shows the granted TTL.
                 """, examples: "etcdctl lease grant 60"
-        ) { invocation throws(ExitError) in
-            let context = CommandContext(invocation)
+        ) { context throws(ExitError) in
             guard context.arguments.count == 1 else { throw .arguments("lease grant command needs TTL argument") }
             let seconds: Int64
             do throws(GoTextError) { seconds = try GoText.int(context.arguments[0], radix: 10) } catch { throw .arguments("bad TTL (\(error))") }

@@ -8,15 +8,13 @@ import KeyTools
 /// Exit status 2 (`etcdctl lease keep-alive --once`): The lease was not renewed.
 enum LeaseKeepAliveCommand {
     static var command: Command {
-        Command(
+        Command.v3(
             "keep-alive [options] <leaseID>", "Renew a lease continuously until interrupted",
             text: "Stops with exit status 1 if the lease has expired or was revoked, or if no member has renewed it in time.",
             examples: "etcdctl lease keep-alive 694d818416078d06",
             flags: [.bool("once", "renew it one time only")]
-        ) { invocation throws(ExitError) in
-            let context = CommandContext(invocation)
-            guard context.arguments.count == 1 else { throw .arguments("lease keep-alive command needs lease ID as argument") }
-            let id = try LeaseCommand.id(context.arguments[0])
+        ) { context throws(ExitError) in
+            let id = try LeaseCommand.id(context.argument(or: "lease keep-alive command needs lease ID as argument"))
             let client = try context.lastingClient()
             if context.bool("once") {
                 let response: Etcdserverpb.LeaseKeepAliveResponse

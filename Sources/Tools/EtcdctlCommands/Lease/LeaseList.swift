@@ -6,10 +6,8 @@ import KeyTools
 
 enum LeaseList {
     static var command: Command {
-        Command("list", "List the leases that have not ended") { invocation throws(ExitError) in
-            let context = CommandContext(invocation)
-            let client = try context.client()
-            let response = try attempt { () throws(ClientError) in try client.leaseLeases() }
+        Command.v3("list", "List the leases that have not ended") { context throws(ExitError) in
+            let response = try context.call { client throws(ClientError) in try client.leaseLeases() }
             try context.output.print(
                 response,
                 simple: {

@@ -6,14 +6,11 @@ import KeyTools
 
 enum LeaseRevoke {
     static var command: Command {
-        Command(
+        Command.v3(
             "revoke <leaseID>", "End a lease now, and delete its keys", examples: "etcdctl lease revoke 694d818416078d06"
-        ) { invocation throws(ExitError) in
-            let context = CommandContext(invocation)
-            guard context.arguments.count == 1 else { throw .arguments("lease revoke command needs 1 argument") }
-            let id = try LeaseCommand.id(context.arguments[0])
-            let client = try context.client()
-            let response = try attempt({ "failed to revoke lease (\($0))" }) { () throws(ClientError) in try client.leaseRevoke(id) }
+        ) { context throws(ExitError) in
+            let id = try LeaseCommand.id(context.argument(or: "lease revoke command needs 1 argument"))
+            let response = try context.call({ "failed to revoke lease (\($0))" }) { client throws(ClientError) in try client.leaseRevoke(id) }
             try context.output.print(
                 response, simple: { Array("lease \(LeaseCommand.hex(id)) revoked\n".utf8) }, fields: { Output.fields(response.header) })
         }

@@ -7,13 +7,11 @@ import TextFormats
 
 enum LeaseTimeToLive {
     static var command: Command {
-        Command(
+        Command.v3(
             "timetolive <leaseID> [options]", "Show how long a lease still lasts",
             examples: "etcdctl lease timetolive 694d818416078d06 --keys", flags: [.bool("keys", "also list its keys")]
-        ) { invocation throws(ExitError) in
-            let context = CommandContext(invocation)
-            guard context.arguments.count == 1 else { throw .arguments("lease timetolive command needs lease ID as argument") }
-            let id = try LeaseCommand.id(context.arguments[0])
+        ) { context throws(ExitError) in
+            let id = try LeaseCommand.id(context.argument(or: "lease timetolive command needs lease ID as argument"))
             let client = try context.client()
             let keys = context.bool("keys")
             let response = try attempt { () throws(ClientError) in try client.lease(id, keys: keys) }.message

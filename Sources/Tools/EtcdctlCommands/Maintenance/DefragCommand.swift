@@ -9,7 +9,7 @@ import Offline
 
 enum DefragCommand {
     static var command: Command {
-        Command(
+        Command.v3(
             "defrag", "Release unused disk space in the members' databases",
             text: """
                 Defragments one endpoint at a time. Upstream etcd serves nothing during defragmentation; etcd-swift keeps serving. The
@@ -19,13 +19,10 @@ enum DefragCommand {
                 """,
             examples: "etcdctl defrag --cluster", flags: [.string("data-dir", "data directory of a member that does not run")],
             persistentFlags: [.bool("cluster", "all members of the cluster")]
-        ) { invocation throws(ExitError) in
-            let context = CommandContext(invocation)
+        ) { context throws(ExitError) in
             guard context.text("data-dir").isEmpty else {
                 if context.bool("cluster") { throw .arguments("`--data-dir` and `--cluster` cannot be set at the same time, choose one") }
-                do throws(ToolError) { return try OfflineCommands.defragment(context.text("data-dir")) } catch {
-                    throw ExitError(error.status, error.description)
-                }
+                return try offline { () throws(ToolError) in try OfflineCommands.defragment(context.text("data-dir")) }
             }
             let client = try context.client()
             let endpoints = try context.endpointsOrCluster()

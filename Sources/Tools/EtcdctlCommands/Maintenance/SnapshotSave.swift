@@ -11,7 +11,7 @@ import TextFormats
 /// Exit status 5 (`etcdctl snapshot save`): No snapshot was saved.
 enum SnapshotSave {
     static var command: Command {
-        Command(
+        Command.v3(
             "save <filename>", "Save the data of one member to a file",
             text: """
                 The snapshot contains every write that was acknowledged before the command started, which a quorum must confirm. With
@@ -24,9 +24,8 @@ enum SnapshotSave {
                 pings, or sends nothing for 10 minutes. An explicit --command-timeout replaces the 10 minutes.
 
                 `etcdutl snapshot restore` creates a new cluster from the file.
-                """, examples: "etcdctl --endpoints=10.0.0.1:2379 snapshot save backup.db", flags: [consistencyFlag]
-        ) { invocation throws(ExitError) in
-            let context = CommandContext(invocation, inherited: ["consistency"])
+                """, examples: "etcdctl --endpoints=10.0.0.1:2379 snapshot save backup.db", flags: [consistencyFlag], inherited: ["consistency"]
+        ) { context throws(ExitError) in
             guard context.arguments.count == 1 else { throw .arguments("snapshot save expects one argument") }
             try run(context)
         }
@@ -47,7 +46,7 @@ enum SnapshotSave {
         var revisionMin: Int64 = 0
         if context.endpoints.count > 1 {
             let answers = client.limitingSilence(if: !context.hasOwnTimeout) {
-                EndpointPoll.ask(context.endpoints, client, isEnough: SnapshotChoice.isHealthy)
+                EndpointPoll.ask(client, isEnough: SnapshotChoice.isHealthy)
             }
             client.channel.setEndpoints([try SnapshotChoice.best(of: answers, mayBeOld: mayBeOld)])
         } else if !mayBeOld {

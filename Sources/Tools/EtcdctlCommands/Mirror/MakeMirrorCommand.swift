@@ -6,7 +6,7 @@ import KeyTools
 
 enum MakeMirrorCommand {
     static var command: Command {
-        Command(
+        Command.v3(
             "make-mirror [options] <destination>", "Keep a copy of the keys in another cluster",
             text: """
                 Copies all keys, and then every change in order, including deletions, until it is interrupted. Leases are not copied. If
@@ -21,8 +21,7 @@ enum MakeMirrorCommand {
                 etcdctl --endpoints=10.0.0.1:2379 make-mirror 10.9.0.1:2379 --prefix=/services/
                 etcdctl make-mirror backup.example.com:2379 --prefix=/live/ --dest-prefix=/copy/
                 """, flags: flags
-        ) { invocation throws(ExitError) in
-            let context = CommandContext(invocation)
+        ) { context throws(ExitError) in
             guard context.arguments.count == 1 else { throw .arguments("make-mirror takes one destination argument") }
             let names = try MirrorNames(
                 prefix: context.text("prefix"), destination: context.text("dest-prefix"), isAtRoot: context.bool("no-dest-prefix"))

@@ -1,3 +1,4 @@
+import Doctor
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
@@ -83,9 +84,7 @@ final class ClusterCalls: GRPCService {
         guard let token else { return (client.channel, ownName) }
         if let known = logins.first(where: { $0.token == token }) { return (known.channel, known.name) }
         if logins.count == Self.loginsMax { logins.removeFirst().channel.close() }
-        var configuration = client.configuration
-        (configuration.user, configuration.password, configuration.token) = ("", "", token)
-        let channel = Channel(client.loop, configuration)
+        let channel = Channel(client.loop, client.configuration.withoutUser(token: token))
         logins.append((token, name, channel))
         return (channel, name)
     }

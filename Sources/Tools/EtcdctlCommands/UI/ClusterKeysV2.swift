@@ -1,3 +1,4 @@
+import Doctor
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
@@ -19,7 +20,7 @@ final class ClusterKeysV2: HTTPService {
         limits.connectTimeout = configuration.limits.dialTimeout
         context = HTTP1ClientContext(client.loop, limits: limits, dialer: dialer)
         urls = configuration.endpoints.compactMap { endpoint in
-            let isSecure = endpoint.isTLS || endpoint.isIndifferentToTLS && configuration.security.isDefault
+            let isSecure = configuration.usesTLS(endpoint)
             switch endpoint.place {
             case .tcp(let host, let port): return try? TransportURL("\(isSecure ? "https" : "http")://\(HostAndPort(host, port).urlText)")
             case .unix(let path): return try? TransportURL("\(isSecure ? "unixs" : "unix")://\(path)")

@@ -1,6 +1,7 @@
 import APIV2
 import CommandLine
 import Console
+import Doctor
 import EtcdBase
 import EtcdClientCore
 import EtcdHTTP
@@ -19,7 +20,7 @@ import TextFormats
 /// to whoever has read its output.
 enum UICommand {
     static var command: Command {
-        Command(
+        Command.v3(
             "ui", "Serve the console for a browser on this machine",
             text: """
                 Prints an address to open, and serves until Ctrl-C. Each address works once; after it is used, the next one is printed.
@@ -36,8 +37,7 @@ enum UICommand {
                 .bool("read-only", "refuse all changes"),
                 .string("snapshot", "show this snapshot, backup or data directory of a stopped member"),
                 UnpackedFile.identityFlag, StoredFiles.uncommittedFlag,
-            ]
-        ) { invocation throws(ExitError) in try run(CommandContext(invocation)) }
+            ], run: run)
     }
 
     private static func run(_ context: CommandContext) throws(ExitError) {
@@ -76,15 +76,12 @@ enum UICommand {
     // MARK: A cluster
 
     private static func serveCluster(_ context: CommandContext, on listener: Listener) throws(ExitError) {
-        let client = try context.client()
-        // The page shows failed calls.
-        if !context.bool("debug") { client.channel.onAttemptFailed = nil }
+        let client = try context.quietClient()
         let stop = Stop(client.loop)
         let name = context.endpoints.map(\.text).joined(separator: ",")
         var settings = ConsoleSettings(servedBy: .etcdctl, name: name, isReadOnly: context.bool("read-only"))
         settings.user = try user(of: client, hasLeader: try reach(client, name))
-        var dialer = try attempt { () throws(ClientError) in try client.configuration.security.makeDialer(application: nil) }
-        if !context.text("discovery-srv").isEmpty, !context.bool("insecure-discovery") { dialer = dialer.expecting(context.text("discovery-srv")) }
+        let dialer: Dialer = try context.httpDialer(client)
         var cluster = ClusterDesk.Settings(client.configuration, httpDialer: dialer)
         cluster.hasOwnUser = true
         settings.cluster = ClusterDesk(cluster)
@@ -96,9 +93,7 @@ enum UICommand {
 
     /// Throws unless a member answers. Returns false if that member has no leader. The call has no login, which would need a quorum.
     private static func reach(_ client: BlockingClient, _ endpoints: String) throws(ExitError) -> Bool {
-        var configuration = client.configuration
-        configuration.user = ""
-        let channel = Channel(client.loop, configuration)
+        let channel = Channel(client.loop, client.configuration.withoutUser(token: client.configuration.token))
         defer { channel.close() }
         do throws(ClientError) {
             return try client.call(.status, Etcdserverpb.StatusRequest(), returning: Etcdserverpb.StatusResponse.self, on: channel).leader != 0
@@ -138,14 +133,11 @@ enum UICommand {
     // MARK: A file
 
     private static func serveFile(_ path: String, _ context: CommandContext, on listener: Listener) throws(ExitError) {
-        let calls: SnapshotCalls
-        do throws(ToolError) {
+        let calls: SnapshotCalls = try offline { () throws(ToolError) in
             let files = try StoredFiles(path, logFlag: nil, takesUncommitted: context.bool("with-uncommitted"))
             let keys = try StoredKeys(files, identityPath: context.text("identity"))
             keys.findings.tell()
-            calls = try SnapshotCalls(keys)
-        } catch {
-            throw ExitError(error.status, error.description)
+            return try SnapshotCalls(keys)
         }
         let loop: EventLoop
         do throws(SystemError) { loop = try EventLoop() } catch { throw ExitError(ExitError.Status.error, "\(error)") }

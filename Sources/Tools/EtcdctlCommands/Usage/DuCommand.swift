@@ -6,7 +6,7 @@ import KeyTools
 
 enum DuCommand {
     static var command: Command {
-        Command(
+        Command.v3(
             "du [options] [prefix]", "Show how many keys and bytes each child of a prefix has",
             text: """
                 A child is a single key, or all keys that are the same up to the next separator. Sizes include keys and values, without
@@ -22,8 +22,7 @@ enum DuCommand {
                 .string("sort-by", default: "size", "order of the children: size, keys or name"),
                 .int("limit", default: 100, "maximum number of children to list (0: all); the total includes the others"),
             ] + CommandContext.readFlags
-        ) { invocation throws(ExitError) in
-            let context = CommandContext(invocation)
+        ) { context throws(ExitError) in
             let request = try parse(context)
             let source = try UsageSource(context.client(), title: "reading")
             try UsageText.check(context.output)

@@ -12,7 +12,7 @@ enum FindCommand {
     private static let nothingFound: Int32 = 7
 
     static var command: Command {
-        Command(
+        Command.v3(
             "find [options] <text> [prefix]", "Find the keys that have a text in their name or value",
             text: """
                 Prints the matching keys in order, one per line; -w table and -w json also show where the value matches. The text is
@@ -29,8 +29,7 @@ enum FindCommand {
                 .string("in", default: "both", "where to search: keys, values or both"), .int("limit", "maximum number of keys to find (0: all)"),
                 .bool("show-secrets", "also print the matching part of the value of Kubernetes Secrets"),
             ] + CommandContext.readFlags
-        ) { invocation throws(ExitError) in
-            let context = CommandContext(invocation)
+        ) { context throws(ExitError) in
             let request = try parse(context)
             let source = try UsageSource(context.client(), title: "searching")
             try UsageText.check(context.output)

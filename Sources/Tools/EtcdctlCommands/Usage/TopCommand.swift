@@ -9,7 +9,7 @@ import KeyTools
 
 enum TopCommand {
     static var command: Command {
-        Command(
+        Command.v3(
             "top [options] [prefix]", "Show the busiest prefixes, users and addresses in the last few minutes",
             text: """
                 Each member counts the reads and writes that its own clients send, and the numbers are summed over the endpoints. On a
@@ -29,13 +29,12 @@ enum TopCommand {
                 .int("limit", default: 10, "maximum number of lines in each list (0: all)"), .bool("once", "print once, even on a terminal"),
                 .duration("interval", default: "2s", "refresh interval; if set, the output is refreshed even without a terminal"),
             ]
-        ) { invocation throws(ExitError) in
-            let context = CommandContext(invocation)
+        ) { context throws(ExitError) in
             let (request, view) = try parse(context)
             let client = try context.client()
             try UsageText.check(context.output)
             let isScreen = StandardStreams.isTerminal(1) && context.output.format != .json
-            let refreshes = !context.bool("once") && (isScreen || invocation.isGiven("interval"))
+            let refreshes = !context.bool("once") && (isScreen || context.invocation.isGiven("interval"))
             let endpoints = try context.endpointsOrCluster()
             var hasAnswered = false
             while true {
@@ -51,8 +50,7 @@ enum TopCommand {
                 }
                 guard refreshes else { return }
                 for failure in failures { Terminal.error(failure.message + "\n") }
-                let next = Clock.now + invocation.duration("interval")
-                while Clock.now < next { client.loop.turn(until: next) }
+                client.loop.pause(context.invocation.duration("interval"))
             }
         }.takingBytes.taking(atMost: 1)
     }

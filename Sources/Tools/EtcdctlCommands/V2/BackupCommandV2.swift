@@ -20,11 +20,11 @@ enum BackupCommandV2 {
             .bool("with-v3", "keep the revision, which is otherwise raised as in a restore; --with-v3=false omits the v3 keys"),
         ]
     ) { invocation throws(ExitError) in
-        do throws(ToolError) {
+        try offline { () throws(ToolError) in
             try DataBackup(
                 directory: invocation.text("data-dir"), log: invocation.text("wal-dir"), target: invocation.text("backup-dir"),
                 targetLog: invocation.text("backup-wal-dir"), withV3: invocation.isGiven("with-v3") ? invocation.bool("with-v3") : nil
             ).run()
-        } catch { throw ExitError(error.status, error.description) }
+        }
     }
 }

@@ -11,10 +11,9 @@ enum ClusterCommandsV2 {
     // MARK: Health
 
     static var health: Command {
-        Command(
+        Command.v2(
             "cluster-health", "Ask every member whether it is healthy", flags: [.bool("forever", "f", "repeat the check every ten seconds")]
-        ) { invocation throws(ExitError) in
-            let context = ContextV2(invocation)
+        ) { context throws(ExitError) in
             let client = try context.client(syncs: false)
             let members: [MemberDescription]
             do throws(KeysError) { members = try MemberV2.list(context, client) } catch {
@@ -30,8 +29,7 @@ enum ClusterCommandsV2 {
                 }
                 Terminal.print("\nnext check after 10 second...\n\n")
                 try StandardStreams.checkOutput()
-                let next = Clock.now + .seconds(10)
-                while Clock.now < next { client.loop.turn(until: next) }
+                client.loop.pause(.seconds(10))
             }
         }
     }
@@ -74,16 +72,10 @@ enum ClusterCommandsV2 {
     }
 
     private static var list: Command {
-        Command("list", "Print all members") { invocation throws(ExitError) in
-            let context = ContextV2(invocation)
+        Command.v2("list", "Print all members") { context throws(ExitError) in
             guard context.arguments.isEmpty else { throw refusal("No arguments accepted") }
-            let client = try context.client()
-            let members = try plain { () throws(KeysError) in try MemberV2.list(context, client) }
-            let leader = try plain("Failed to get leader:  ") { () throws(KeysError) in
-                try MemberV2.read(try context.ask(client, KeysCall("GET", "/v2/members/leader"), [200])) { reader throws(JSONError) in
-                    try MemberDescription(reading: &reader)
-                }
-            }
+            let members = try context.members()
+            let leader = try context.answer(to: KeysCall("GET", "/v2/members/leader"), failure: "Failed to get leader:  ", read: MemberV2.member)
             for member in members {
                 let urls = member.peerURLs.joined(separator: ",")
                 Terminal.print(
@@ -96,21 +88,17 @@ enum ClusterCommandsV2 {
     }
 
     private static var add: Command {
-        Command(
+        Command.v2(
             "add <name> <peerURL>", "Add a new member, and print the settings that it needs",
             examples: "etcdctl member add m4 http://10.0.0.4:2380"
-        ) { invocation throws(ExitError) in
-            let context = ContextV2(invocation)
+        ) { context throws(ExitError) in
             guard context.arguments.count == 2 else { throw refusal("Provide a name and a single member peerURL") }
-            let client = try context.client()
             let name = context.arguments[0]
             var request = KeysCall("POST", "/v2/members", body: urls([context.arguments[1]]))
             request.isOnce = true
-            let new = try plain { () throws(KeysError) in
-                try MemberV2.read(try context.ask(client, request, [201])) { reader throws(JSONError) in try MemberDescription(reading: &reader) }
-            }
+            let new = try context.answer(to: request, [201], read: MemberV2.member)
             Terminal.print("Added member named \(name) with ID \(GoText.hex(new.id)) to cluster\n")
-            let members = try plain { () throws(KeysError) in try MemberV2.list(context, client) }
+            let members = try context.members()
             let cluster = members.flatMap { member in member.peerURLs.map { "\(member.id == new.id ? name : member.name)=\($0)" } }
             Terminal.print(
                 "\nETCD_NAME=\(GoText.quote(name))\nETCD_INITIAL_CLUSTER=\(GoText.quote(cluster.joined(separator: ",")))\n"
@@ -119,14 +107,9 @@ enum ClusterCommandsV2 {
     }
 
     private static var remove: Command {
-        Command("remove <memberID>", "Remove a member") { invocation throws(ExitError) in
-            let context = ContextV2(invocation)
-            guard context.arguments.count == 1 else { throw refusal("Provide a single member ID") }
-            let client = try context.client()
-            let id = context.arguments[0]
-            let members = try plain("Error while verifying ID against known members: ") { () throws(KeysError) in
-                try MemberV2.list(context, client)
-            }
+        Command.v2("remove <memberID>", "Remove a member") { context throws(ExitError) in
+            let id = try context.argument(or: "Provide a single member ID")
+            let members = try context.members(failure: "Error while verifying ID against known members: ")
             if let named = members.first(where: { $0.name == id }) {
                 Terminal.error(
                     "Found a member named \(named.name); if this is correct, please use its ID, eg:\n\tetcdctl member remove \(GoText.hex(named.id))\n"
@@ -137,33 +120,24 @@ enum ClusterCommandsV2 {
             }
             var request = KeysCall("DELETE", "/v2/members/" + id)
             request.isOnce = true
-            _ = try plain("Received an error trying to remove member \(id): ") { () throws(KeysError) in
-                try context.ask(client, request, [204, 410])
-            }
-            Terminal.print("Removed member \(id) from cluster\n")
+            let failure: String = "Received an error trying to remove member \(id): "
+            try context.change(request, [204, 410], failure: failure, sentence: "Removed member \(id) from cluster")
         }
     }
 
     private static var update: Command {
-        Command("update <memberID> <peerURLs>", "Change a member's peer URLs") { invocation throws(ExitError) in
-            let context = ContextV2(invocation)
+        Command.v2("update <memberID> <peerURLs>", "Change a member's peer URLs") { context throws(ExitError) in
             guard context.arguments.count == 2 else {
                 throw refusal("Provide an ID and a list of comma separated peerURL (0xabcd http://example.com,http://example1.com)")
             }
-            let client = try context.client()
             let (id, addresses) = (context.arguments[0], context.arguments[1].split(separator: ",").map(String.init))
-            try context.change(client, KeysCall("PUT", "/v2/members/" + id, body: urls(addresses)), [204])
-            Terminal.print("Updated member with ID \(id) in cluster\n")
+            try context.change(
+                KeysCall("PUT", "/v2/members/" + id, body: urls(addresses)), [204], sentence: "Updated member with ID \(id) in cluster")
         }
     }
 
     private static func urls(_ addresses: [String]) -> KeysCall.Body {
-        .json(
-            Output.json { json in
-                json.open()
-                json.field("peerURLs", list: addresses)
-                json.close()
-            })
+        .json(Output.jsonObject { $0.field("peerURLs", list: addresses) })
     }
 
     // MARK: Errors
@@ -172,9 +146,5 @@ enum ClusterCommandsV2 {
     static func refusal(_ text: String) -> ExitError {
         Terminal.error(text + "\n")
         return .status(ExitError.Status.error)
-    }
-
-    static func plain<R>(_ prefix: String = "", _ body: () throws(KeysError) -> R) throws(ExitError) -> R {
-        do throws(KeysError) { return try body() } catch { throw refusal(prefix + error.description) }
     }
 }

@@ -15,14 +15,13 @@ enum KeyCommandsV2 {
     private static func needsQuorum(_ invocation: Invocation) -> Bool { invocation.bool("quorum") || !invocation.isGiven("quorum") }
 
     private static var get: Command {
-        Command(
+        Command.v2(
             "get <key>", "Print the value of a key", examples: "etcdctl get /color",
             flags: [.bool("sort", "no effect on a single key"), quorum]
-        ) { invocation throws(ExitError) in
-            let context = ContextV2(invocation)
+        ) { context throws(ExitError) in
             _ = try context.client()
             let answer = try context.keys(
-                .get(ContextV2.path(try context.key()), sorted: context.bool("sort"), quorum: needsQuorum(invocation)))
+                .get(ContextV2.path(try context.key()), sorted: context.bool("sort"), quorum: needsQuorum(context.invocation)))
             guard !answer.node.isDirectory else {
                 Terminal.error("\(answer.node.key): is a directory\n")
                 throw .status(ExitError.Status.error)
@@ -32,18 +31,17 @@ enum KeyCommandsV2 {
     }
 
     private static var ls: Command {
-        Command(
+        Command.v2(
             "ls [key]", "List what is in a directory", text: "Names that begin with an underscore are not listed.", examples: "etcdctl ls -r -p /",
             flags: [
                 .bool("sort", "sort by name"), .bool("recursive", "r", "also list the contents of subdirectories"), slash,
                 quorum,
             ]
-        ) { invocation throws(ExitError) in
-            let context = ContextV2(invocation)
+        ) { context throws(ExitError) in
             let answer = try context.keys(
                 .get(
                     ContextV2.path(context.arguments.first ?? "/"), recursive: context.bool("recursive"), sorted: context.bool("sort"),
-                    quorum: needsQuorum(invocation)))
+                    quorum: needsQuorum(context.invocation)))
             guard context.text("output") == "simple" else { return context.print(answer) }
             if !answer.node.isDirectory { Terminal.print(answer.node.key + "\n") }
             Terminal.print((answer.node.nodes ?? []).map { lines($0, slashes: context.bool("p")) }.joined())
@@ -57,15 +55,14 @@ enum KeyCommandsV2 {
     }
 
     private static var set: Command {
-        Command(
+        Command.v2(
             "set <key> <value>", "Set a key", text: fromInput + " Write `set -- key value` for a key that begins with a dash.",
             examples: "etcdctl set /color red --ttl 60",
             flags: [
                 ttl, .string("swap-with-value", "only if the key currently has this value"),
                 .int("swap-with-index", "only if the key was last modified at this index"),
             ]
-        ) { invocation throws(ExitError) in
-            let context = ContextV2(invocation)
+        ) { context throws(ExitError) in
             _ = try context.client()
             var options = KeysCall.SetOptions()
             options.previousValue = try context.condition("swap-with-value")
@@ -75,11 +72,10 @@ enum KeyCommandsV2 {
     }
 
     private static var mk: Command {
-        Command(
+        Command.v2(
             "mk <key> <value>", "Make a key that is not there yet", text: fromInput, examples: "etcdctl mk --in-order /queue job",
             flags: [.bool("in-order", "make a key with the next number in the directory <key>"), ttl]
-        ) { invocation throws(ExitError) in
-            let context = ContextV2(invocation)
+        ) { context throws(ExitError) in
             _ = try context.client()
             guard context.bool("in-order") else {
                 var options = KeysCall.SetOptions()
@@ -92,8 +88,7 @@ enum KeyCommandsV2 {
     }
 
     private static var update: Command {
-        Command("update <key> <value>", "Change a key that is there", text: fromInput, flags: [ttl]) { invocation throws(ExitError) in
-            let context = ContextV2(invocation)
+        Command.v2("update <key> <value>", "Change a key that is there", text: fromInput, flags: [ttl]) { context throws(ExitError) in
             _ = try context.client()
             var options = KeysCall.SetOptions()
             options.mustExist = true
@@ -113,8 +108,7 @@ enum KeyCommandsV2 {
     private static var updatedir: Command { directory("updatedir <key>", "Change the time to live of a directory", mustExist: true) }
 
     private static func directory(_ use: String, _ summary: String, mustExist: Bool?) -> Command {
-        Command(use, summary, flags: [ttl]) { invocation throws(ExitError) in
-            let context = ContextV2(invocation)
+        Command.v2(use, summary, flags: [ttl]) { context throws(ExitError) in
             _ = try context.client()
             var options = KeysCall.SetOptions()
             (options.isDirectory, options.mustExist, options.ttl) = (true, mustExist, try context.natural("ttl"))
@@ -123,15 +117,14 @@ enum KeyCommandsV2 {
     }
 
     private static var rm: Command {
-        Command(
+        Command.v2(
             "rm <key>", "Remove a key or a directory", examples: "etcdctl rm -r /queue",
             flags: [
                 .bool("dir", "also remove an empty directory"), .bool("recursive", "r", "also remove a directory and all its contents"),
                 .string("with-value", "only if the key currently has this value"),
                 .int("with-index", "only if the key was last modified at this index"),
             ]
-        ) { invocation throws(ExitError) in
-            let context = ContextV2(invocation)
+        ) { context throws(ExitError) in
             _ = try context.client()
             printRemoved(
                 context,
@@ -144,8 +137,7 @@ enum KeyCommandsV2 {
     }
 
     private static var rmdir: Command {
-        Command("rmdir <key>", "Remove a key or an empty directory") { invocation throws(ExitError) in
-            let context = ContextV2(invocation)
+        Command.v2("rmdir <key>", "Remove a key or an empty directory") { context throws(ExitError) in
             _ = try context.client()
             printRemoved(context, try context.keys(.delete(ContextV2.path(try context.key()), directory: true)))
         }

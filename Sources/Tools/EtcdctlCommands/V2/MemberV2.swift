@@ -2,12 +2,17 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdWire
+import KeyTools
 
 /// Reads the answers of the v2 API that are not about keys.
 enum MemberV2 {
     static func list(_ context: ContextV2, _ client: KeysClient) throws(KeysError) -> [MemberDescription] {
         let body: Bytes = try context.ask(client, KeysCall("GET", "/v2/members"), [200])
         do { return try .init(json: body.span) } catch { throw .unreadable }
+    }
+
+    static func member(_ body: Bytes) throws(KeysError) -> MemberDescription {
+        try read(body) { reader throws(JSONError) in try MemberDescription(reading: &reader) }
     }
 
     /// The elements of a list that is a field of the answer.
@@ -51,9 +56,33 @@ enum MemberV2 {
 }
 
 extension ContextV2 {
-    /// A request whose answer only has to have a `good` status. Its failure ends the tool.
-    func change(_ client: KeysClient, _ request: KeysCall, _ good: [Int]) throws(ExitError) {
-        _ = try ClusterCommandsV2.plain { () throws(KeysError) in try ask(client, request, good) }
+    /// Makes requests whose failure ends the tool, with `prefix` and without `Error:` before the text.
+    func plain<Value>(_ prefix: String = "", _ body: (KeysClient) throws(KeysError) -> Value) throws(ExitError) -> Value {
+        let client: KeysClient = try client()
+        do throws(KeysError) { return try body(client) } catch { throw ClusterCommandsV2.refusal(prefix + error.description) }
+    }
+
+    /// A request whose answer has to have a `good` status, and to be readable by `read`.
+    func answer<Value>(to request: KeysCall, _ good: [Int] = [200], failure: String = "", read: (Bytes) throws(KeysError) -> Value)
+        throws(ExitError) -> Value
+    {
+        try plain(failure) { client throws(KeysError) in try read(ask(client, request, good)) }
+    }
+
+    /// A request whose answer only has to have a `good` status. `sentence` confirms it.
+    func change(_ request: KeysCall, _ good: [Int] = [200, 201], failure: String = "", sentence: String) throws(ExitError) {
+        try answer(to: request, good, failure: failure) { _ in }
+        Terminal.print(sentence + "\n")
+    }
+
+    func members(failure: String = "") throws(ExitError) -> [MemberDescription] {
+        try plain(failure) { client throws(KeysError) in try MemberV2.list(self, client) }
+    }
+
+    /// The only argument. `complaint` is the error for any other number of arguments.
+    func argument(or complaint: String) throws(ExitError) -> String {
+        guard arguments.count == 1 else { throw ClusterCommandsV2.refusal(complaint) }
+        return arguments[0]
     }
 
     /// A request that is not about keys. An answer with another status is an error with the server's own text.

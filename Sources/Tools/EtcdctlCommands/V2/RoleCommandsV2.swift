@@ -38,32 +38,23 @@ enum RoleCommandsV2 {
         }
     }
 
-    private static func name(_ context: ContextV2) throws(ExitError) -> String {
-        guard context.arguments.count == 1 else { throw ClusterCommandsV2.refusal("Please provide a role name") }
-        return context.arguments[0]
-    }
+    private static func name(_ context: ContextV2) throws(ExitError) -> String { try context.argument(or: "Please provide a role name") }
 
     private static var add: Command {
-        Command("add <role>", "Add a role, which permits nothing at first") { invocation throws(ExitError) in
-            let context = ContextV2(invocation)
+        Command.v2("add <role>", "Add a role, which permits nothing at first") { context throws(ExitError) in
             let name = try name(context)
-            let client = try context.client()
+            let client: KeysClient = try context.client()
             if (try? context.ask(client, UserCommandsV2.request("GET", "role", name), [200])) != nil {
                 throw ClusterCommandsV2.refusal("Role \(name) already exists")
             }
-            try context.change(client, UserCommandsV2.request("PUT", "role", name) { _ in }, [200, 201])
-            Terminal.print("Role \(name) created\n")
+            try context.change(UserCommandsV2.request("PUT", "role", name) { _ in }, sentence: "Role \(name) created")
         }
     }
 
     private static var get: Command {
-        Command("get <role>", "Print a role and what it permits") { invocation throws(ExitError) in
-            let context = ContextV2(invocation)
+        Command.v2("get <role>", "Print a role and what it permits") { context throws(ExitError) in
             let name = try name(context)
-            let client = try context.client()
-            let role = try ClusterCommandsV2.plain { () throws(KeysError) in
-                try Role(try context.ask(client, UserCommandsV2.request("GET", "role", name), [200]))
-            }
+            let role = try context.answer(to: UserCommandsV2.request("GET", "role", name), read: Role.init(_:))
             func lines(_ patterns: [String]) -> String { patterns.map { "\t\($0)\n" }.joined() }
             Terminal.print("Role: \(role.name)\nKV Read:\n\(lines(role.read))KV Write:\n\(lines(role.write))")
         }
@@ -72,12 +63,9 @@ enum RoleCommandsV2 {
     private static var list: Command { UserCommandsV2.listing("roles", "role") }
 
     private static var remove: Command {
-        Command("remove <role>", "Remove a role") { invocation throws(ExitError) in
-            let context = ContextV2(invocation)
+        Command.v2("remove <role>", "Remove a role") { context throws(ExitError) in
             let name = try name(context)
-            let client = try context.client()
-            try context.change(client, UserCommandsV2.request("DELETE", "role", name), [200, 201])
-            Terminal.print("Role \(name) removed\n")
+            try context.change(UserCommandsV2.request("DELETE", "role", name), sentence: "Role \(name) removed")
         }
     }
 
@@ -85,15 +73,14 @@ enum RoleCommandsV2 {
     private static var revoke: Command { change("revoke", "Take back what a role permits", unchanged: "already revoked") }
 
     private static func change(_ change: String, _ summary: String, unchanged: String) -> Command {
-        Command(
+        Command.v2(
             change + " <role>", summary, text: "A path that ends in * matches every key with that prefix.",
             examples: "etcdctl role \(change) web --path '/web/*' --readwrite",
             flags: [
                 .string("path", "the keys"), .bool("read", "reading alone"), .bool("write", "writing alone"), .bool("readwrite", "both"),
                 .bool("rw", "the same as --readwrite"),
             ]
-        ) { invocation throws(ExitError) in
-            let context = ContextV2(invocation)
+        ) { context throws(ExitError) in
             let path = context.text("path")
             guard !path.isEmpty else { throw ClusterCommandsV2.refusal("No path specified; please use `--path`") }
             let canonical = canonical(path)
@@ -103,21 +90,18 @@ enum RoleCommandsV2 {
                 throw ClusterCommandsV2.refusal("Please specify exactly one of --read, --write or --readwrite")
             }
             let name = try name(context)
-            let client = try context.client()
-            let (before, after) = try ClusterCommandsV2.plain { () throws(KeysError) in
-                let before = try Role(try context.ask(client, UserCommandsV2.request("GET", "role", name), [200]))
-                let changing = UserCommandsV2.request("PUT", "role", name) { json in
-                    json.name(change)
-                    json.open()
-                    json.name("kv")
-                    json.open()
-                    if !context.bool("write") { json.field("read", list: [path]) }
-                    if !context.bool("read") { json.field("write", list: [path]) }
-                    json.close()
-                    json.close()
-                }
-                return (before, try Role(try context.ask(client, changing, [200])))
+            let before = try context.answer(to: UserCommandsV2.request("GET", "role", name), read: Role.init(_:))
+            let changing = UserCommandsV2.request("PUT", "role", name) { json in
+                json.name(change)
+                json.open()
+                json.name("kv")
+                json.open()
+                if !context.bool("write") { json.field("read", list: [path]) }
+                if !context.bool("read") { json.field("write", list: [path]) }
+                json.close()
+                json.close()
             }
+            let after = try context.answer(to: changing, read: Role.init(_:))
             if before == after { Terminal.print("Role unchanged; \(unchanged)") }
             Terminal.print("Role \(name) updated\n")
         }

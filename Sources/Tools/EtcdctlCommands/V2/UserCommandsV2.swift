@@ -18,12 +18,9 @@ enum UserCommandsV2 {
     }
 
     private static func turn(_ name: String, _ summary: String, _ method: String, _ done: String) -> Command {
-        Command(name, summary) { invocation throws(ExitError) in
-            let context = ContextV2(invocation)
+        Command.v2(name, summary) { context throws(ExitError) in
             guard context.arguments.isEmpty else { throw ClusterCommandsV2.refusal("No arguments accepted") }
-            let client = try context.client()
-            try context.change(client, KeysCall(method, "/v2/auth/enable"), [200, 201])
-            Terminal.print(done + "\n")
+            try context.change(KeysCall(method, "/v2/auth/enable"), sentence: done)
         }.countingItsArguments
     }
 
@@ -33,12 +30,13 @@ enum UserCommandsV2 {
 
     private static func named(
         _ use: String, _ summary: String, text: String = "", flags: [CommandFlag] = [],
-        _ body: @escaping @Sendable (ContextV2, KeysClient, String) throws(ExitError) -> Void
+        _ body: @escaping @Sendable (ContextV2, String) throws(ExitError) -> Void
     ) -> Command {
-        Command(use, summary, text: text, flags: flags) { invocation throws(ExitError) in
-            let context = ContextV2(invocation)
-            guard context.arguments.count == 1 else { throw ClusterCommandsV2.refusal("Please provide a username") }
-            try body(context, try context.client(), context.arguments[0])
+        Command.v2(use, summary, text: text, flags: flags) { context throws(ExitError) in
+            let name: String = try context.argument(or: "Please provide a username")
+            // An unreachable cluster is reported before a password is asked for.
+            _ = try context.client()
+            try body(context, name)
         }
     }
 
@@ -46,29 +44,24 @@ enum UserCommandsV2 {
     static func request(_ method: String, _ kind: String, _ name: String, _ write: ((inout JSONWriter) -> Void)? = nil) -> KeysCall {
         let path: String = "/v2/auth/\(kind)s/\(name)"
         guard let write else { return KeysCall(method, path) }
-        let body = Output.json { json in
-            json.open()
+        let body = Output.jsonObject { json in
             json.field(kind, always: name)
             write(&json)
-            json.close()
         }
         return KeysCall(method, path, body: .json(body))
     }
 
     private static var add: Command {
         named("add <user>", "Add a user", text: "Prompts for the password, unless it is given as name:password.") {
-            context, client, argument throws(ExitError) in
+            context, argument throws(ExitError) in
             let (name, password) = CommandContext.login(argument, "", question: "New password: ")
-            try context.change(client, request("PUT", "user", name) { $0.field("password", string: password) }, [200, 201])
-            Terminal.print("User \(name) created\n")
+            try context.change(request("PUT", "user", name) { $0.field("password", string: password) }, sentence: "User \(name) created")
         }
     }
 
     private static var get: Command {
-        named("get <user>", "Print a user and its roles") { context, client, name throws(ExitError) in
-            let roles = try ClusterCommandsV2.plain { () throws(KeysError) in
-                try names(of: "roles", "role", in: try context.ask(client, request("GET", "user", name), [200]))
-            }
+        named("get <user>", "Print a user and its roles") { context, name throws(ExitError) in
+            let roles = try context.answer(to: request("GET", "user", name)) { body throws(KeysError) in try names(of: "roles", "role", in: body) }
             // As many further blanks as there are roles, as in etcd's tool (v2.md §10).
             let blanks = String(repeating: " ", count: roles.count)
             Terminal.print("User: \(name)\nRoles: \(blanks)\(roles.joined(separator: " "))\n")
@@ -78,12 +71,10 @@ enum UserCommandsV2 {
     private static var list: Command { listing("users", "user") }
 
     static func listing(_ plural: StaticString, _ kind: StaticString) -> Command {
-        Command("list", "Print the names of all \(plural)") { invocation throws(ExitError) in
-            let context = ContextV2(invocation)
+        Command.v2("list", "Print the names of all \(plural)") { context throws(ExitError) in
             guard context.arguments.isEmpty else { throw ClusterCommandsV2.refusal("No arguments accepted") }
-            let client = try context.client()
-            let found = try ClusterCommandsV2.plain { () throws(KeysError) in
-                try names(of: plural, kind, in: try context.ask(client, KeysCall("GET", "/v2/auth/\(plural)"), [200]))
+            let found = try context.answer(to: KeysCall("GET", "/v2/auth/\(plural)")) { body throws(KeysError) in
+                try names(of: plural, kind, in: body)
             }
             Terminal.print(found.map { $0 + "\n" }.joined())
         }.countingItsArguments
@@ -97,9 +88,8 @@ enum UserCommandsV2 {
     }
 
     private static var remove: Command {
-        named("remove <user>", "Remove a user") { context, client, name throws(ExitError) in
-            try context.change(client, request("DELETE", "user", name), [200, 201])
-            Terminal.print("User \(name) removed\n")
+        named("remove <user>", "Remove a user") { context, name throws(ExitError) in
+            try context.change(request("DELETE", "user", name), sentence: "User \(name) removed")
         }
     }
 
@@ -108,26 +98,20 @@ enum UserCommandsV2 {
 
     private static func roles(_ change: String, _ summary: String) -> Command {
         let flag = CommandFlag.strings("roles", default: "", "names of roles, separated by commas; may be repeated")
-        return Command(change + " <user>", summary, flags: [flag]) { invocation throws(ExitError) in
-            let context = ContextV2(invocation)
-            let roles = invocation.list("roles")
+        return Command.v2(change + " <user>", summary, flags: [flag]) { context throws(ExitError) in
+            let roles = context.invocation.list("roles")
             guard !roles.isEmpty else { throw ClusterCommandsV2.refusal("No roles specified; please use `--roles`") }
-            guard let name = context.arguments.first, context.arguments.count == 1 else {
-                throw ClusterCommandsV2.refusal("Please provide a username")
-            }
-            let client = try context.client()
-            try context.change(client, request("PUT", "user", name) { $0.field(change, list: roles) }, [200])
-            Terminal.print("User \(name) updated\n")
+            let name = try context.argument(or: "Please provide a username")
+            try context.change(request("PUT", "user", name) { $0.field(change, list: roles) }, [200], sentence: "User \(name) updated")
         }
     }
 
     private static var passwd: Command {
-        named("passwd <user>", "Change a user's password, prompting for the new one") { context, client, name throws(ExitError) in
+        named("passwd <user>", "Change a user's password, prompting for the new one") { context, name throws(ExitError) in
             let password = Terminal.askPassword("New password: ")
             // The request would leave it out, and change nothing.
             guard !password.isEmpty else { throw ClusterCommandsV2.refusal("The new password is empty; type one, or give it on standard input") }
-            try context.change(client, request("PUT", "user", name) { $0.field("password", string: password) }, [200])
-            Terminal.print("Password updated\n")
+            try context.change(request("PUT", "user", name) { $0.field("password", string: password) }, [200], sentence: "Password updated")
         }
     }
 }

@@ -12,11 +12,10 @@ enum WatchCommandsV2 {
     private static let after = CommandFlag.int("after-index", "start after this index, replaying past changes if necessary")
 
     private static var watch: Command {
-        Command(
+        Command.v2(
             "watch <key>", "Wait for a change of a key, and print it", examples: "etcdctl watch -f -r /",
             flags: [.bool("forever", "f", "continue after the first change"), after, .bool("recursive", "r", "also watch for changes below the key")]
-        ) { invocation throws(ExitError) in
-            let context = ContextV2(invocation)
+        ) { context throws(ExitError) in
             _ = try context.client()
             // Without it, status 0 says that the change has come.
             if context.bool("forever") { succeedWhenInterrupted() }
@@ -30,15 +29,14 @@ enum WatchCommandsV2 {
     }
 
     private static var execWatch: Command {
-        Command(
+        Command.v2(
             "exec-watch <key> <command> [args...]", "Run a program at each change of a key",
             text: """
                 The program receives the change in ETCD_WATCH_ACTION, ETCD_WATCH_KEY, ETCD_WATCH_VALUE and ETCD_WATCH_MODIFIED_INDEX.
                 The watch continues while the program runs.
                 """, examples: "etcdctl exec-watch -r /config -- sh -c 'echo $ETCD_WATCH_KEY'",
             flags: [after, .bool("recursive", "r", "also watch for changes below the key")]
-        ) { invocation throws(ExitError) in
-            let context = ContextV2(invocation)
+        ) { context throws(ExitError) in
             _ = try context.client()
             var words = context.arguments
             if words.count > 1, words[1] == "--" { words.remove(at: 1) }

@@ -109,6 +109,21 @@ public final class BlockingClient {
         }
     }
 
+    /// Runs the loop until `take` returns an item of a watch or of a lease's renewals. Nil after `seconds`, or once the source is cancelled.
+    func next<Item>(within seconds: Double?, isCancelled: () -> Bool, _ take: () -> Result<Item, ClientError>?) throws(ClientError) -> Item? {
+        let limit: Instant = seconds.map { Clock.now + Interval(seconds: $0) } ?? .distantFuture
+        var isLastLook: Bool = false
+        while true {
+            if let outcome = take() { return try outcome.get() }
+            if isCancelled() { return nil }
+            if channel.isClosed { throw .cancelled }
+            if isLastLook { return nil }
+            // Takes what has arrived already, even when no time is left.
+            isLastLook = Clock.now >= limit
+            loop.turn(until: isLastLook ? Clock.now : limit)
+        }
+    }
+
     /// Signs in now, and from now on whenever a server asks for it. Needed only to change the user or to check a password: the user of
     /// the configuration signs in by itself. Fails when the server has authentication switched off (`failedPrecondition`, code 9) and
     /// when name or password is wrong (`invalidArgument`, code 3); then the login stays as it was.

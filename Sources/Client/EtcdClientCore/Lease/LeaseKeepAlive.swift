@@ -1,6 +1,3 @@
-import EtcdBase
-import EtcdHTTP
-import EtcdSystem
 import EtcdWire
 
 /// A lease that is kept alive: renewed when a third of its time has passed, over whichever member answers, until it is cancelled or
@@ -25,16 +22,8 @@ public final class LeaseKeepAlive {
     /// was none in that time. Throws when the lease is gone, revoked or run out because no server answered (`isLeaseNotFound`), or
     /// when it may not be renewed, and when the client is closed (`isCancelled`); then it stays so. After `cancel` it returns nil at once.
     public func next(within seconds: Double? = nil) throws(ClientError) -> Int64? {
-        let limit = seconds.map { Clock.now + Interval(seconds: $0) } ?? .distantFuture
-        var isLastLook = false
-        while true {
-            if !renewals.isEmpty { return renewals.removeFirst() }
-            if let failure { throw failure }
-            if keeper != nil, client.channel.isClosed { throw .cancelled }
-            if isLastLook || keeper == nil { return nil }
-            // Takes what has arrived already, even when no time is left.
-            isLastLook = Clock.now >= limit
-            client.loop.turn(until: isLastLook ? Clock.now : limit)
+        try client.next(within: seconds, isCancelled: { keeper == nil }) {
+            renewals.isEmpty ? failure.map { .failure($0) } : .success(renewals.removeFirst())
         }
     }
 

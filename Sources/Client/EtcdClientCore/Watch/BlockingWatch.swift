@@ -1,6 +1,4 @@
 import EtcdBase
-import EtcdHTTP
-import EtcdSystem
 import EtcdWire
 
 /// Options of a watch.
@@ -85,16 +83,8 @@ public final class BlockingWatch: WatchReceiver {
     /// watch is over: a compacted revision (`isCompacted`), no leader, refused, a closed client (`isCancelled`). After `cancel` it returns
     /// nil at once.
     public func next(within seconds: Double? = nil) throws(ClientError) -> WatchResponse? {
-        let limit = seconds.map { Clock.now + Interval(seconds: $0) } ?? .distantFuture
-        var isLastLook = false
-        while true {
-            if !responses.isEmpty { return responses.removeFirst() }
-            if let failure { throw failure }
-            if watcher != nil, client.channel.isClosed { throw .cancelled }
-            if isLastLook || watcher == nil { return nil }
-            // Takes what has arrived already, even when no time is left.
-            isLastLook = Clock.now >= limit
-            client.loop.turn(until: isLastLook ? Clock.now : limit)
+        try client.next(within: seconds, isCancelled: { watcher == nil }) {
+            responses.isEmpty ? failure.map { .failure($0) } : .success(responses.removeFirst())
         }
     }
 

@@ -1,6 +1,5 @@
 import EtcdBase
 import EtcdClientCore
-import EtcdHTTP
 import EtcdWire
 
 /// Why a call failed, and whether it may have had an effect.

@@ -1,7 +1,6 @@
 import EtcdBase
 import EtcdHTTP
 import EtcdNetwork
-import EtcdSystem
 
 /// How a client reaches the cluster. Times are in seconds; those above 292 years count as 292 years.
 public struct ClientConfiguration: Sendable {

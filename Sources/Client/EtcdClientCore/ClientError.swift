@@ -1,4 +1,3 @@
-import EtcdBase
 import EtcdHTTP
 import EtcdWire
 

@@ -1,4 +1,4 @@
-/// Why the lessor refuses a request. Texts and codes are etcd's (errors.tsv).
+/// Why the lessor refuses a request. The texts are etcd's (errors.tsv).
 package enum LeaseError: Error, Equatable {
     case notFound
     case alreadyExists
@@ -7,17 +7,6 @@ package enum LeaseError: Error, Equatable {
     case notPrimary
     /// A row of bucket `lease` is damaged. `key` is the row's key in hexadecimal.
     case damagedRow(key: String, reason: String)
-
-    /// The gRPC status code.
-    package var code: Int {
-        switch self {
-        case .notFound: 5
-        case .alreadyExists: 9
-        case .ttlTooLarge: 11
-        case .notPrimary: 14
-        case .damagedRow: 13
-        }
-    }
 
     package var message: String {
         switch self {

@@ -1,5 +1,4 @@
 import EtcdBase
-import Lease
 import MVCC
 import Membership
 import Raft

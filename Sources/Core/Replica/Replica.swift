@@ -1,7 +1,6 @@
 import EtcdBase
 import EtcdWire
 import Histories
-import Lease
 import MVCC
 import Membership
 import Raft

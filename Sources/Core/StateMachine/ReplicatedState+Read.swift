@@ -1,11 +1,8 @@
 import Auth
 import EtcdBase
 import EtcdWire
-import Lease
 import MVCC
 import Membership
-import Raft
-import Storage
 
 /// Queries, answered from what is applied. Whether that is recent enough is decided before, by a read barrier.
 extension ReplicatedState {

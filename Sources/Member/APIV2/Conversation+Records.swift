@@ -1,6 +1,5 @@
 import Auth
 import EtcdBase
-import EtcdHTTP
 import EtcdWire
 import StoreV2
 

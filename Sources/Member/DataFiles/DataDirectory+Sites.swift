@@ -1,7 +1,6 @@
 import EtcdBase
 import EtcdSystem
 import EtcdWire
-import Storage
 
 /// What a member has learnt of takeovers and of its history's descent, and the data that it puts aside to rejoin.
 extension DataDirectory {

@@ -1,6 +1,5 @@
 import EtcdBase
 import EtcdSystem
-import Storage
 
 /// Why a data directory cannot be used.
 package enum DataDirectoryError: Error, Hashable, Sendable, CustomStringConvertible {

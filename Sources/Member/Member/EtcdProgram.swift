@@ -1,20 +1,14 @@
 import CEtcdSystem
 import CommandLine
 import EtcdBase
-import EtcdHTTP
 import EtcdNetwork
 import EtcdSystem
-import EtcdWire
 import Joining
-import MVCC
 import MemberData
 import MemberFlags
 import Membership
 import Pods
-import Raft
-import Replica
 import Service
-import Storage
 
 /// The program `etcd`: reads its command line, starts a member, and ends with the member's status.
 package enum EtcdProgram {

@@ -4,7 +4,6 @@ import EtcdHTTP
 import EtcdNetwork
 import EtcdSystem
 import MemberFlags
-import Peer
 import Service
 import TextFormats
 

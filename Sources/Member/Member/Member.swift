@@ -10,15 +10,12 @@ import EtcdSystem
 import EtcdWire
 import Gateway
 import Joining
-import MVCC
 import MemberData
 import MemberFlags
 import Membership
 import Peer
-import Raft
 import Replica
 import Service
-import Storage
 
 /// A running member: its threads, and how they start and stop.
 ///

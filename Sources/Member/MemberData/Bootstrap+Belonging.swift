@@ -3,8 +3,6 @@ import EtcdBase
 import EtcdSystem
 import EtcdWire
 import Histories
-import Raft
-import Replica
 import Service
 import StateMachine
 import Storage

@@ -1,16 +1,12 @@
 import DataFiles
 import EtcdBase
-import EtcdHTTP
 import EtcdSystem
 import EtcdWire
 import Histories
 import Joining
 import MemberFlags
 import Membership
-import Peer
-import Raft
 import Replica
-import Service
 import StateMachine
 import Storage
 

@@ -7,7 +7,6 @@ import Membership
 import Replica
 import Service
 import StateMachine
-import Storage
 
 extension Bootstrap {
     /// A restore without `--initial-cluster` makes a cluster of one. If each member of a cluster is restored like that, each serves alone.

@@ -4,8 +4,6 @@ import EtcdSystem
 import Joining
 import MemberFlags
 import Membership
-import Raft
-import Replica
 import Service
 import StateMachine
 import Storage

@@ -3,7 +3,6 @@ import EtcdBase
 import EtcdSystem
 import MemberFlags
 import Membership
-import Replica
 import StateMachine
 import Storage
 

@@ -5,7 +5,6 @@ import EtcdWire
 import Histories
 import MemberFlags
 import Membership
-import Replica
 import Safeguards
 import Service
 import StateMachine

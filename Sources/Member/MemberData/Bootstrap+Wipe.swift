@@ -2,7 +2,6 @@ import DataFiles
 import EtcdSystem
 import Joining
 import MemberFlags
-import Replica
 
 /// A recipe that wipes a member by the names of etcd's files leaves our database behind. That looks the same as a lost log, so the member needs
 /// another sign that the wipe was meant.

@@ -1,7 +1,6 @@
 import CommandLine
 import DataFiles
 import EtcdBase
-import EtcdHTTP
 import EtcdSystem
 import EtcdWire
 import Glibc
@@ -10,9 +9,7 @@ import Joining
 import MVCC
 import MemberFlags
 import Membership
-import Raft
 import Replica
-import Safeguards
 import Service
 import StateMachine
 import Storage

@@ -2,10 +2,8 @@ import EtcdBase
 import EtcdWire
 import Membership
 import Raft
-import Replica
 import Service
 import StateMachine
-import Storage
 
 /// `--force-new-cluster`: a member's log continues as that of a cluster of one, and entries that remove the other members are appended to it.
 ///

@@ -1,6 +1,5 @@
 import CommandLine
 import EtcdBase
-import EtcdHTTP
 import EtcdSystem
 import MemberFlags
 import Service

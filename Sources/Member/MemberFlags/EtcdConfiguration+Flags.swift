@@ -214,7 +214,6 @@ extension EtcdConfiguration {
         isUIReadOnly = flags.bool("ui-read-only")
         clientHostNames = (listenClientURLs + listenClientHTTPURLs + advertiseClientURLs).filter { !$0.isUnix }.map(\.host)
         socketReusePort = flags.bool("socket-reuse-port")
-        socketReuseAddress = flags.bool("socket-reuse-address")
         metrics = MetricsDetail(rawValue: flags.text("metrics")) ?? .basic
         if ![metrics.rawValue, ""].contains(flags.text("metrics")) { note("metrics", flags, "is neither basic nor extensive and counts as basic") }
         if !flags.text("experimental-enable-v2v3").isEmpty { note("experimental-enable-v2v3", flags, "has no effect") }

@@ -1,6 +1,5 @@
 import CommandLine
 import EtcdBase
-import EtcdSystem
 
 /// The checks that etcd makes before it starts, and those that only a member without data must pass.
 extension EtcdConfiguration {

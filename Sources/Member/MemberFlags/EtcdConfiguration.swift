@@ -177,7 +177,6 @@ package struct EtcdConfiguration: Sendable {
     /// The hosts of the client URLs.
     package var clientHostNames: [String] = []
     package var socketReusePort = false
-    package var socketReuseAddress = false
     package var metrics = MetricsDetail.basic
     package var log = Log()
 

@@ -1,6 +1,5 @@
 import EtcdBase
 import EtcdSystem
-import Synchronization
 
 /// Requests for keys by the v2 API (metrics.tsv, `etcd_http_…`). As in etcd, those that wait for events are not counted.
 package final class MetricsV2: Sendable {

@@ -1,8 +1,6 @@
 import EtcdBase
-import EtcdHTTP
 import EtcdNetwork
 import EtcdSystem
-import EtcdWire
 
 package enum Listeners {
     /// One listener for each address. URLs that differ only in whether they use TLS share one, which takes both kinds of clients.

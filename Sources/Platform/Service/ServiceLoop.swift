@@ -1,6 +1,5 @@
 import CEtcdSystem
 import CommandLine
-import EtcdBase
 import EtcdHTTP
 import EtcdNetwork
 import EtcdSystem

@@ -1,4 +1,3 @@
-import EtcdBase
 import EtcdSystem
 
 /// A file that receives a backup. Its owner gives it a name for others when it is complete and, if need be, checked.

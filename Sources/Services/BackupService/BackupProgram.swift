@@ -1,6 +1,5 @@
 import CEtcdSystem
 import CommandLine
-import EtcdBase
 import EtcdSystem
 import Service
 

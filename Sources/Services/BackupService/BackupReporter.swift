@@ -1,6 +1,5 @@
 import EtcdBase
 import EtcdSystem
-import EtcdWire
 
 /// Tells the members about the newest backup and the last failure, so that `doctor` and the console can show them. It runs on a thread of its own.
 struct BackupReporter {

@@ -1,5 +1,4 @@
 import CommandLine
-import EtcdBase
 
 /// `etcd-backup list --verify`: reads every stored file as `fetch` would, and finds the changes that no backup leads to.
 struct StorageCheck {

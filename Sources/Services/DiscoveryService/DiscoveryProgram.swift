@@ -1,7 +1,4 @@
 import CommandLine
-import EtcdBase
-import EtcdClientCore
-import EtcdHTTP
 import EtcdSystem
 import Glibc
 import Member

@@ -3,7 +3,6 @@ import EtcdClientCore
 import EtcdHTTP
 import EtcdNetwork
 import EtcdSystem
-import Member
 import Service
 
 /// The service's listeners, and the loop that serves them.

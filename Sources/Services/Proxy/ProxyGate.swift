@@ -1,5 +1,4 @@
 import Console
-import EtcdBase
 import EtcdHTTP
 import Gateway
 

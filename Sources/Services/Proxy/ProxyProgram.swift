@@ -1,5 +1,4 @@
 import CommandLine
-import EtcdHTTP
 import EtcdSystem
 import Glibc
 import Service

@@ -1,4 +1,3 @@
-import CEtcdSystem
 import CommandLine
 import Console
 import EtcdBase

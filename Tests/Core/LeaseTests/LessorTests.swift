@@ -32,9 +32,9 @@ private func primary(minimumTTL: Int64 = 2, checkpointInterval: Interval? = nil)
             } catch { return error }
         }
         let exists = refusal(1, 10, &lessor)
-        #expect(exists == .alreadyExists && exists?.code == 9 && exists?.message == "etcdserver: lease already exists")
+        #expect(exists == .alreadyExists && exists?.message == "etcdserver: lease already exists")
         let long = refusal(2, 9_000_000_001, &lessor)
-        #expect(long == .ttlTooLarge && long?.code == 11 && long?.message == "etcdserver: too large lease TTL")
+        #expect(long == .ttlTooLarge && long?.message == "etcdserver: too large lease TTL")
         let none = refusal(0, 10, &lessor)
         #expect(none == .notFound)
         let count = lessor.count

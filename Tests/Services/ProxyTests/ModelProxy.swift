@@ -131,7 +131,7 @@ struct ModelProxy: ~Copyable {
         switch order {
         case .open(let link, let metadata):
             if metadata["token"] != nil { limitedLinks.insert(link) }
-            guard let member = reachable.randomElement(using: &random) else { return watches.lost(link, "no member can be reached", now: now) }
+            guard let member = reachable.randomElement(using: &random) else { return watches.lost(link, now: now) }
             streams[link] = ModelWatchStream(member: member, isHasty: hasty.contains(member))
         case .send(let link, let message):
             guard let request = try? WatchRequest(decoding: message) else {
@@ -194,7 +194,7 @@ struct ModelProxy: ~Copyable {
 
     mutating func disconnect(_ link: WatchLink.ID) {
         guard streams.removeValue(forKey: link) != nil else { return }
-        watches.lost(link, "the connection is lost", now: now)
+        watches.lost(link, now: now)
         carryOut()
     }
 

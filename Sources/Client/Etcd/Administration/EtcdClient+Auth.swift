@@ -1,4 +1,3 @@
-import EtcdClientCore
 import EtcdWire
 
 /// What a role may do with a range of keys. The keys are whole keys, whatever the client's namespace.

@@ -1,4 +1,3 @@
-import EtcdClientCore
 import EtcdWire
 
 /// A member of the cluster.

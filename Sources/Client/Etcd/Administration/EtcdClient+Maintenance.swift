@@ -1,4 +1,3 @@
-import EtcdClientCore
 import EtcdWire
 
 extension EtcdClient {

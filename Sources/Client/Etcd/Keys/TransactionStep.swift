@@ -1,5 +1,4 @@
 import EtcdBase
-import EtcdClientCore
 import EtcdWire
 
 /// A step of a transaction. It sees the changes of the steps before it. No key may be written by two steps of one branch.

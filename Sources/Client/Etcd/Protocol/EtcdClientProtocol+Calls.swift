@@ -1,5 +1,3 @@
-import EtcdBase
-
 /// The calls of `EtcdClient`, with the same names and defaults.
 extension EtcdClientProtocol {
     /// Reads one key; nil if it does not exist.

@@ -1,6 +1,5 @@
 import EtcdBase
 import EtcdClientCore
-import EtcdHTTP
 import EtcdSystem
 import Synchronization
 

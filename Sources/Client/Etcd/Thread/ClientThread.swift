@@ -1,7 +1,4 @@
-import EtcdBase
 import EtcdClientCore
-import EtcdHTTP
-import EtcdSystem
 import Synchronization
 
 /// Lets the two threads call the application's log function one at a time.

@@ -1,6 +1,4 @@
 import EtcdBase
-import EtcdHTTP
-import EtcdSystem
 import EtcdWire
 
 /// The status that a member reports.

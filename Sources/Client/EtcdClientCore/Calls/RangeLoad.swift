@@ -1,5 +1,4 @@
 import EtcdBase
-import EtcdHTTP
 import EtcdSystem
 import EtcdWire
 

@@ -1,5 +1,4 @@
 import EtcdBase
-import EtcdSystem
 
 /// Where a member can be reached: "host:port", a URL (http, https), or a unix socket ("unix:path", "unix:///path").
 public struct Endpoint: Hashable, Sendable, CustomStringConvertible {

@@ -1,6 +1,5 @@
 import EtcdBase
 import EtcdHTTP
-import EtcdSystem
 import EtcdWire
 
 /// The user that a client signs in as, and the token that its calls carry.

@@ -1,4 +1,3 @@
-import EtcdBase
 import EtcdNetwork
 import EtcdSystem
 
@@ -20,12 +19,6 @@ package struct ClusterRecords: Sendable {
         package var name: String
         package var outcome: Result<[ServiceRecord], ResolveError>
 
-        package init(isTLS: Bool, name: String, outcome: Result<[ServiceRecord], ResolveError>) {
-            self.isTLS = isTLS
-            self.name = name
-            self.outcome = outcome
-        }
-
         package var records: [ServiceRecord] { (try? outcome.get()) ?? [] }
 
         /// As `https://host:port`.
@@ -36,11 +29,6 @@ package struct ClusterRecords: Sendable {
     package var lookups: [Lookup]
     /// The DNS servers that were asked.
     package var servers: [String]
-
-    package init(lookups: [Lookup], servers: [String]) {
-        self.lookups = lookups
-        self.servers = servers
-    }
 
     package var urls: [String] { lookups.flatMap(\.urls) }
 

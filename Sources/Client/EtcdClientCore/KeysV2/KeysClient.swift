@@ -2,7 +2,6 @@ import EtcdBase
 import EtcdHTTP
 import EtcdNetwork
 import EtcdSystem
-import EtcdWire
 
 /// A client of the v2 API over HTTP/1.1, one request at a time: for `etcdctl`, and for members that find each other through a token.
 ///

@@ -1,5 +1,4 @@
 import EtcdBase
-import EtcdHTTP
 import EtcdWire
 
 /// Ends watches whose cluster has gone back to an earlier revision, as after a restore. Such a watch would silently miss the changes whose revisions it

@@ -1,4 +1,3 @@
-import EtcdBase
 import EtcdWire
 
 /// How long a login holds: until its user is deleted or gets another password. Changes of other users, and of roles, do not end it.

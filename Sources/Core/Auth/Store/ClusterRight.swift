@@ -1,4 +1,3 @@
-import EtcdBase
 import EtcdWire
 
 /// Work on the cluster that a role other than `root` may be allowed to do.

@@ -1,4 +1,3 @@
-import EtcdBase
 import EtcdWire
 
 /// Says whether upstream etcd permits a range that ends before it begins. Such a range has no keys, but it decides about the rest of its transaction.

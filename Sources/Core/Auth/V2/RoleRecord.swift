@@ -1,4 +1,3 @@
-import EtcdBase
 import EtcdWire
 
 /// A role of the v2 API, as it is stored under `/2/roles/NAME` and as clients send it (v2.md §7).

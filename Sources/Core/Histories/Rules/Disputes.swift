@@ -1,5 +1,4 @@
 import EtcdBase
-import EtcdWire
 
 /// Remembers what each peer has said last, and for how long. It decides nothing, and does no I/O.
 package struct Disputes: Sendable {

@@ -1,4 +1,3 @@
-import EtcdBase
 import EtcdWire
 
 /// The conditions of the rules that can stop a member in service. Apart from sites and members without data, upstream etcd stops it too.

@@ -1,5 +1,4 @@
 import EtcdBase
-import EtcdWire
 
 /// The conditions of the rules for a newcomer: a member that is starting, has lost its quorum, or is a recovery before its first write.
 extension Evidence {

@@ -1,5 +1,4 @@
 import EtcdBase
-import EtcdWire
 
 /// What the deciding member knows about itself, including the facts that it does not send to its peers.
 package struct Standing: Sendable {

@@ -1,4 +1,3 @@
-import EtcdBase
 import EtcdWire
 
 extension Sitepb.Takeover {

@@ -1,4 +1,3 @@
-import EtcdBase
 import EtcdWire
 
 /// Why a change of the membership is refused, either before it is proposed, or by all members when it is applied.

@@ -1,5 +1,3 @@
-import EtcdBase
-
 /// The rules of etcd 3.6 for the cluster's version: how the leader derives it from the versions of the members (formats.md §10), which
 /// releases may run in the cluster, and to which version it can be downgraded.
 package enum ClusterVersions {

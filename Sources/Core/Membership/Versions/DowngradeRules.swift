@@ -1,4 +1,3 @@
-import EtcdBase
 import EtcdWire
 
 /// The checks of Maintenance.Downgrade, in etcd's order.

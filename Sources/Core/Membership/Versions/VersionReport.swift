@@ -1,4 +1,3 @@
-import EtcdBase
 import EtcdWire
 
 /// A member's answer to GET /version.

@@ -1,10 +1,7 @@
 import EtcdBase
-import EtcdWire
 import Membership
-import Raft
 import Safeguards
 import StateMachine
-import Storage
 
 /// What is in progress about the cluster: membership changes, promotions and the cluster's version. Each is
 /// explained where it is used: `Replica+MembershipRequests`, `+Promotion`, `+Version`.

@@ -1,12 +1,8 @@
 import EtcdBase
 import EtcdWire
-import Lease
-import MVCC
 import Membership
-import Raft
 import Safeguards
 import StateMachine
-import Storage
 
 /// Maintenance.Downgrade lowers the cluster's version by one minor release, so that members of that release can replace the present
 /// ones. Requests are checked behind a read barrier, and enabled or cancelled through the log. `Replica+Version` does the rest.

@@ -1,11 +1,8 @@
 import EtcdBase
 import EtcdWire
-import Lease
-import MVCC
 import Membership
 import Raft
 import StateMachine
-import Storage
 
 /// etcdserverpb.Cluster. This member checks changes as far as it can, proposes them, and answers when they are applied.
 extension Replica {

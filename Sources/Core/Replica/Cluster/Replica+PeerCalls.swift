@@ -1,11 +1,6 @@
 import EtcdBase
-import EtcdWire
-import Lease
-import MVCC
-import Raft
 import Safeguards
 import StateMachine
-import Storage
 
 /// What the answer to a question to another member is for.
 enum PeerCallPurpose {

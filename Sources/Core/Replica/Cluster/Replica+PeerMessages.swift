@@ -5,7 +5,6 @@ import Membership
 import Raft
 import Safeguards
 import StateMachine
-import Storage
 import StoreV2
 
 /// Messages of other members, and which of them may be somebody else's.

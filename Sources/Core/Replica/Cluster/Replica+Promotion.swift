@@ -1,11 +1,8 @@
 import EtcdBase
 import EtcdWire
-import Lease
-import MVCC
 import Membership
 import Raft
 import StateMachine
-import Storage
 
 /// A learner becomes a voter when it is asked for and `mayPromote` agrees: the leader knows of it, its log has 90 % of the
 /// leader's, and, with `--strict-reconfig-check`, enough voters have started for the new majority. The learner must also answer the leader after the

@@ -1,13 +1,9 @@
 import EtcdBase
-import EtcdWire
 import Histories
-import Lease
-import MVCC
 import Membership
 import Raft
 import Safeguards
 import StateMachine
-import Storage
 
 /// What the driver was last told about the cluster, so that it hears of changes only.
 struct PublishedCluster {

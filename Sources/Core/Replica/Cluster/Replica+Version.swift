@@ -1,11 +1,8 @@
 import EtcdBase
 import EtcdWire
-import Lease
-import MVCC
 import Membership
 import Raft
 import StateMachine
-import Storage
 
 /// The releases of all members. The leader asks for them every few seconds, and after the first commit of its term (formats.md §10).
 /// There is one round at a time.

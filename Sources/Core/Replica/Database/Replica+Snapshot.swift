@@ -1,7 +1,5 @@
 import Auth
 import EtcdBase
-import EtcdWire
-import Lease
 import MVCC
 import Raft
 import Safeguards

@@ -1,5 +1,4 @@
 import EtcdBase
-import Raft
 
 /// What this member knows about fences, and whether it asks for one (`Raft/Node/RaftNode+Fences.swift`). Owned by the replica's thread.
 struct FenceTracking {

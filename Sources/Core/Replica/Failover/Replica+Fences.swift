@@ -1,5 +1,4 @@
 import EtcdBase
-import EtcdWire
 import Raft
 import StateMachine
 

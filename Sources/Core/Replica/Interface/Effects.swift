@@ -1,6 +1,5 @@
 import EtcdBase
 import EtcdWire
-import Lease
 import MVCC
 import Membership
 import Raft

@@ -1,10 +1,6 @@
 import EtcdBase
-import EtcdWire
 import Histories
-import Lease
-import MVCC
 import Raft
-import Storage
 
 /// A database on its way to a member that has fallen behind the log.
 package struct SendSnapshotEffect: Sendable {

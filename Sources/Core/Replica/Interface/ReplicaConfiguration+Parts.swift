@@ -1,4 +1,3 @@
-import EtcdBase
 import Safeguards
 import StateMachine
 

@@ -1,13 +1,11 @@
 import EtcdBase
 import EtcdWire
 import Histories
-import Lease
 import MVCC
 import Membership
 import Raft
 import Safeguards
 import StateMachine
-import Storage
 
 /// The bounds and choices of a replica that flags and tests set (CONTRIBUTING H15).
 package struct ReplicaConfiguration: Sendable {

@@ -1,7 +1,6 @@
 import Auth
 import EtcdBase
 import EtcdWire
-import Lease
 import MVCC
 import Raft
 import Safeguards

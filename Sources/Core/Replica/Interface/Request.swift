@@ -1,9 +1,5 @@
 import EtcdBase
 import EtcdWire
-import Lease
-import MVCC
-import Raft
-import Storage
 
 /// The kind of a request. One byte, so that a request stays plain data.
 package enum RequestMethod: UInt8, Sendable, CaseIterable {

@@ -1,10 +1,6 @@
 import EtcdBase
 import EtcdWire
-import Lease
-import MVCC
-import Raft
 import StateMachine
-import Storage
 
 /// One answer of a batch: plain data that points into the batch's block.
 package struct Response: Sendable {

@@ -1,10 +1,8 @@
 import EtcdBase
 import EtcdWire
 import Lease
-import MVCC
 import Raft
 import StateMachine
-import Storage
 
 /// What the leader does about leases by itself.
 extension Replica {

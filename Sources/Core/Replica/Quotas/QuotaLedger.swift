@@ -1,7 +1,6 @@
 import EtcdBase
 import EtcdWire
 import MVCC
-import Storage
 
 /// The quotas on prefixes: reads their rules from the store, and keeps their usage up to date as entries are applied. Owned by the replica's thread.
 ///

@@ -1,7 +1,6 @@
 import Auth
 import EtcdBase
 import EtcdWire
-import MVCC
 import StateMachine
 
 /// Carries out the verdicts of `PrefixQuotas`.

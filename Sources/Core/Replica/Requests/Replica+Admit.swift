@@ -6,8 +6,6 @@ import MVCC
 import Raft
 import Safeguards
 import StateMachine
-import Storage
-import StoreV2
 
 /// New requests. Each is checked, and then answered at once, queued for a read barrier, or proposed.
 extension Replica {

@@ -1,9 +1,6 @@
-import Auth
 import EtcdBase
 import EtcdWire
-import Lease
 import MVCC
-import Raft
 import StateMachine
 import Storage
 

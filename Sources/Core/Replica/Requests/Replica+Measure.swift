@@ -1,6 +1,5 @@
 import EtcdBase
 import EtcdWire
-import MVCC
 import Raft
 import StateMachine
 

@@ -1,11 +1,9 @@
 import Auth
 import EtcdBase
 import EtcdWire
-import Lease
 import MVCC
 import Raft
 import StateMachine
-import Storage
 
 /// Field numbers of etcdserverpb.InternalRaftRequest that this release proposes.
 enum RequestField {

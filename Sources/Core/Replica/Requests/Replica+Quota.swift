@@ -1,13 +1,9 @@
 import Auth
 import EtcdBase
 import EtcdWire
-import Lease
-import MVCC
 import Membership
-import Raft
 import Safeguards
 import StateMachine
-import Storage
 
 /// What becomes of a write that exceeds the space quota (limits.tsv, "quota").
 extension Replica {

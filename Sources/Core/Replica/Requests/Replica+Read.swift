@@ -1,12 +1,9 @@
 import Auth
 import EtcdBase
 import EtcdWire
-import Lease
 import MVCC
-import Raft
 import Safeguards
 import StateMachine
-import Storage
 
 /// Serializable reads are answered at once from what is applied. Linearizable reads wait in the `ReadQueue`.
 extension Replica {

@@ -1,4 +1,3 @@
-import Auth
 import EtcdBase
 import EtcdWire
 import Lease

@@ -1,5 +1,4 @@
 import EtcdBase
-import EtcdWire
 import StateMachine
 
 /// Measures what requests cost. It decides nothing: metrics and the log get the results.

@@ -1,4 +1,3 @@
-import EtcdBase
 import MVCC
 
 /// How much the requests of one turn may read at once, all together. Short requests that come meanwhile wait for the next turn.

@@ -2,10 +2,8 @@ import EtcdBase
 import EtcdWire
 import MVCC
 import Membership
-import Raft
 import Safeguards
 import StateMachine
-import Storage
 
 /// Carries out what `CorruptionMonitor` decides, and answers the comparisons of other members.
 extension Replica {

@@ -1,5 +1,4 @@
 import EtcdBase
-import EtcdWire
 import Histories
 import MVCC
 import Membership

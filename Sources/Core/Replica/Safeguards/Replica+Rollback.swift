@@ -1,4 +1,3 @@
-import EtcdBase
 import MVCC
 import Raft
 import Safeguards

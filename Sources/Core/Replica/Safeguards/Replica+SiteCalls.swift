@@ -2,7 +2,6 @@ import Auth
 import EtcdBase
 import EtcdWire
 import Histories
-import MVCC
 import Membership
 import Raft
 import Safeguards

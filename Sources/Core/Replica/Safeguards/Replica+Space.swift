@@ -1,5 +1,4 @@
 import EtcdBase
-import EtcdWire
 import MVCC
 import Membership
 import Raft

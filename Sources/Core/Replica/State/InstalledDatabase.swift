@@ -1,7 +1,4 @@
 import EtcdBase
-import EtcdWire
-import Lease
-import MVCC
 import Membership
 import Raft
 import StateMachine

@@ -1,8 +1,5 @@
 import EtcdBase
-import EtcdWire
 import Histories
-import Lease
-import MVCC
 import Raft
 import Safeguards
 import StateMachine

@@ -1,5 +1,3 @@
-import EtcdBase
-
 /// A computation with a password. It is meant to take long, so that it must not keep the replica's thread busy.
 package struct PasswordWork: Sendable {
     package enum Task: Sendable {

@@ -2,12 +2,8 @@ import Auth
 import EtcdBase
 import EtcdWire
 import Histories
-import Lease
-import MVCC
-import Raft
 import Safeguards
 import StateMachine
-import Storage
 
 /// Who sends a request. What the user may do with keys is decided where the request has its effect: in `ReplicatedState+Apply` for
 /// what the log carries, in `ReplicatedState+Read` for reads.

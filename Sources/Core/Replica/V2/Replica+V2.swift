@@ -1,12 +1,10 @@
 import Auth
 import EtcdBase
 import EtcdWire
-import MVCC
 import Membership
 import Raft
 import Safeguards
 import StateMachine
-import Storage
 import StoreV2
 
 /// Requests of the v2 API (`V2Answer` says how they come and how they are answered), and events on their way to clients that wait.

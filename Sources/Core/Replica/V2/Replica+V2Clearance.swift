@@ -1,5 +1,4 @@
 import EtcdBase
-import EtcdWire
 import Membership
 import Raft
 import Safeguards

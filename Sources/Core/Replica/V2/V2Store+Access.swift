@@ -1,7 +1,6 @@
 import Auth
 import EtcdBase
 import EtcdWire
-import Raft
 import StateMachine
 import StoreV2
 

@@ -1,7 +1,6 @@
 import EtcdBase
 import EtcdWire
 import Membership
-import Raft
 
 /// What the rest of the member knows at the moment of an event of `HistoryWatch`.
 package struct HistoryFacts {

@@ -1,5 +1,4 @@
 import EtcdBase
-import EtcdWire
 
 /// Finds the upstream peers whose restore has raised the revision by another amount than this member's. Owned by the replica's thread.
 ///

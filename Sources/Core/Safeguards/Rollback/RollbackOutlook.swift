@@ -1,4 +1,3 @@
-import EtcdBase
 import Membership
 
 /// Whether upstream etcd would start on this member's directory and take writes. The status, `doctor` and the alerts all show this.

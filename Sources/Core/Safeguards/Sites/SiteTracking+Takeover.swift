@@ -2,7 +2,6 @@ import EtcdBase
 import EtcdWire
 import Histories
 import Membership
-import Raft
 import StateMachine
 
 /// A takeover, from the call to its entry: `TakeoverPlan` decides, and `Raft/Node/RaftNode+Takeover.swift` elects.

@@ -1,10 +1,8 @@
 import EtcdBase
 import EtcdWire
-import MVCC
 import Membership
 import Raft
 import StateMachine
-import Storage
 
 /// What one tick of `SpaceTracking` asks the member to do.
 package struct SpaceWork: Equatable {

@@ -1,10 +1,7 @@
 import Auth
-import EtcdBase
 import EtcdWire
 import Lease
 import MVCC
-import Raft
-import Storage
 
 /// Why a call fails, with the code and the text that its client gets.
 package enum CallError: Error, Equatable, Sendable {

@@ -1,9 +1,6 @@
 import EtcdBase
 import EtcdWire
-import Lease
 import MVCC
-import Raft
-import Storage
 
 /// How many bytes a write may add to the database (limits.tsv, "quota").
 package enum Quota {

@@ -1,5 +1,4 @@
 import EtcdBase
-import Raft
 
 extension ConfState {
     /// The row `confState` of the bucket `meta`: raftpb.ConfState as Go's encoder writes it, ids as numbers (formats.md §4.2).

@@ -1,4 +1,3 @@
-import Auth
 import EtcdBase
 
 /// For leases that have been checked: the user who may write all their keys.

@@ -10,11 +10,6 @@ import MemberFlags
 package struct MemberListing: Sendable {
     package var clusterID: ClusterID
     package var members: [Etcdserverpb.Member]
-
-    package init(clusterID: ClusterID, members: [Etcdserverpb.Member]) {
-        self.clusterID = clusterID
-        self.members = members
-    }
 }
 
 /// What a member that joins by itself (`--join`) asks of the cluster. Errors name the call.

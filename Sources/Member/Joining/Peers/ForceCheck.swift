@@ -1,14 +1,12 @@
 import CommandLine
 import DataFiles
 import EtcdBase
-import EtcdHTTP
 import EtcdSystem
 import EtcdWire
 import Histories
 import MemberFlags
 import Membership
 import Peer
-import Raft
 import Replica
 import StateMachine
 

@@ -1,7 +1,6 @@
 import EtcdBase
 import MemberFlags
 import Membership
-import Replica
 import Service
 import StateMachine
 

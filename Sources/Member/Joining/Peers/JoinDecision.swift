@@ -1,6 +1,5 @@
 import EtcdBase
 import EtcdSystem
-import EtcdWire
 import MemberFlags
 import Membership
 import Service

@@ -1,7 +1,6 @@
 import EtcdBase
 import EtcdHTTP
 import EtcdNetwork
-import EtcdSystem
 import Service
 
 /// Requests to other members' peer addresses at start, each with a time limit.

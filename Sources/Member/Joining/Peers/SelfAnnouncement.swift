@@ -1,10 +1,8 @@
 import EtcdBase
 import EtcdSystem
-import EtcdWire
 import Histories
 import MemberFlags
 import Membership
-import Replica
 import Service
 
 /// How a member without data joins a cluster in which nobody has announced it (`--join`): it asks the members to add it, as a learner.

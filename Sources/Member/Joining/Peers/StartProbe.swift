@@ -1,6 +1,5 @@
 import DataFiles
 import EtcdBase
-import EtcdHTTP
 import EtcdNetwork
 import EtcdSystem
 import Histories

@@ -1,6 +1,5 @@
 import CommandLine
 import EtcdBase
-import EtcdSystem
 import MemberFlags
 import Pods
 

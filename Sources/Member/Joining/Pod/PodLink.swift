@@ -5,7 +5,6 @@ import EtcdSystem
 import MemberFlags
 import Membership
 import Pods
-import Raft
 import Replica
 import Service
 import StateMachine

@@ -1,7 +1,6 @@
 import EtcdBase
 import EtcdHTTP
 import EtcdSystem
-import EtcdWire
 import MemberFlags
 import Membership
 import Service

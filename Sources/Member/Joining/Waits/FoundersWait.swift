@@ -2,7 +2,6 @@ import EtcdBase
 import EtcdHTTP
 import EtcdNetwork
 import EtcdSystem
-import EtcdWire
 import Membership
 import Peer
 import Service

@@ -1,7 +1,6 @@
 import CommandLine
 import DataFiles
 import EtcdBase
-import EtcdHTTP
 import EtcdSystem
 import MemberFlags
 import Service

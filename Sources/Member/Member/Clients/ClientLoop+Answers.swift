@@ -1,7 +1,6 @@
 import EtcdBase
 import EtcdHTTP
 import EtcdSystem
-import EtcdWire
 import Replica
 
 /// The replica's answers on their way to clients.

@@ -1,5 +1,4 @@
 import EtcdBase
-import EtcdCoordination
 import EtcdHTTP
 import EtcdWire
 import Replica

@@ -1,4 +1,3 @@
-import EtcdBase
 import EtcdSystem
 import EtcdWire
 import MVCC

@@ -5,7 +5,6 @@ import EtcdNetwork
 import EtcdSystem
 import EtcdWire
 import MemberFlags
-import Raft
 import Replica
 import Service
 import StateMachine

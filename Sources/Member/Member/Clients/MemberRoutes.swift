@@ -1,6 +1,5 @@
 import Console
 import EtcdBase
-import EtcdWire
 import Joining
 import MemberPages
 import Service

@@ -4,14 +4,11 @@ import EtcdHTTP
 import EtcdSystem
 import EtcdWire
 import Joining
-import MVCC
 import MemberFlags
 import MemberPages
 import Membership
-import Raft
 import Replica
 import Service
-import Storage
 import Synchronization
 
 /// The member's metrics, under etcd's names where etcd has them (metrics.tsv) and as `etcd_swift_…` where they are ours alone.

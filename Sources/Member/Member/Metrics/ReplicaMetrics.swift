@@ -1,6 +1,5 @@
 import EtcdBase
 import EtcdSystem
-import EtcdWire
 import MVCC
 import Membership
 import Replica

@@ -2,16 +2,12 @@ import CommandLine
 import EtcdBase
 import EtcdHTTP
 import EtcdSystem
-import EtcdWire
 import Joining
-import MVCC
 import MemberFlags
 import Membership
 import Peer
-import Raft
 import Replica
 import StateMachine
-import Storage
 
 extension ReplicaConfiguration {
     /// What the flags mean to the replica; identities are filled in at start.

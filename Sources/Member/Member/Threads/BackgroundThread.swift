@@ -1,14 +1,10 @@
 import CommandLine
 import DataFiles
 import EtcdBase
-import EtcdHTTP
 import EtcdSystem
-import EtcdWire
 import Joining
-import MVCC
 import MemberData
 import Membership
-import Raft
 import Replica
 import Safeguards
 import Storage

@@ -1,9 +1,6 @@
 import DataFiles
 import EtcdBase
-import EtcdHTTP
 import EtcdSystem
-import EtcdWire
-import MVCC
 import MemberData
 import Raft
 import Replica

@@ -1,18 +1,15 @@
 import DataFiles
 import EtcdBase
-import EtcdHTTP
 import EtcdNetwork
 import EtcdSystem
 import EtcdWire
 import Histories
 import Joining
-import MVCC
 import MemberPages
 import Membership
 import Peer
 import Raft
 import Replica
-import Storage
 
 /// What other threads have for the peers.
 enum PeerWork: Sendable {

@@ -1,14 +1,11 @@
 import CommandLine
 import DataFiles
 import EtcdBase
-import EtcdHTTP
 import EtcdSystem
 import EtcdWire
-import MVCC
 import Raft
 import Replica
 import Service
-import Storage
 import Synchronization
 
 /// Takes what has come, lets the replica decide, and carries its effects to the other threads.

@@ -1,7 +1,6 @@
 import EtcdBase
 import EtcdSystem
 import Glibc
-import Raft
 import Replica
 import Synchronization
 

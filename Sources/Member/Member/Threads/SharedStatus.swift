@@ -1,12 +1,6 @@
 import EtcdBase
-import EtcdHTTP
-import EtcdSystem
-import EtcdWire
-import MVCC
 import MemberPages
-import Raft
 import Replica
-import Storage
 import Synchronization
 
 /// The replica's status as the other threads see it: written by the replica's thread alone.

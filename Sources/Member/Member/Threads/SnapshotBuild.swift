@@ -1,7 +1,6 @@
 import DataFiles
 import EtcdBase
 import EtcdSystem
-import MVCC
 import Replica
 import Storage
 

@@ -1,10 +1,7 @@
 import EtcdBase
-import EtcdHTTP
 import EtcdSystem
 import EtcdWire
-import MVCC
 import Peer
-import Raft
 import Replica
 import Storage
 

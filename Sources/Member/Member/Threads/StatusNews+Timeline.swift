@@ -1,7 +1,6 @@
 import EtcdBase
 import EtcdWire
 import Membership
-import Raft
 import Replica
 
 extension StatusNews {

@@ -1,7 +1,6 @@
 import EtcdBase
 import EtcdSystem
 import Membership
-import Raft
 import Replica
 import Safeguards
 

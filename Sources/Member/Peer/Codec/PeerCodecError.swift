@@ -1,4 +1,3 @@
-import EtcdBase
 import EtcdWire
 
 /// Why bytes of a peer violate the protocol.

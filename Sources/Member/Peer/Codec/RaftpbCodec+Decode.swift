@@ -11,10 +11,6 @@ extension RaftpbCodec {
         return try decoder.concluded()
     }
 
-    package static func decodeEntry(_ bytes: Bytes) throws(PeerCodecError) -> Entry {
-        try decodeEntry(bytes, at: 0, count: bytes.count)
-    }
-
     /// The entry in the `count` bytes from `start` on. Its data points into `bytes`' block.
     static func decodeEntry(_ bytes: Bytes, at start: Int, count: Int) throws(PeerCodecError) -> Entry {
         var problem: PeerCodecError?

@@ -1,5 +1,4 @@
 import EtcdBase
-import Raft
 
 /// Entries encoded for the append stream (each after its length), shared by all peers that receive the same entries.
 struct EncodedEntries {

@@ -1,7 +1,6 @@
 import EtcdBase
 import EtcdHTTP
 import EtcdSystem
-import Raft
 
 /// Dials one of a peer's streams, reads raft messages from it, and dials again when it ends. Loop's thread.
 final class StreamReader: HTTP1ClientHandler, TimerHandler {

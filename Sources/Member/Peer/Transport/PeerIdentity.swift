@@ -1,6 +1,5 @@
 import EtcdBase
 import EtcdSystem
-import EtcdWire
 import Histories
 
 /// This member's identity, which the headers of every request to a peer carry.

@@ -1,4 +1,3 @@
-import EtcdBase
 import EtcdHTTP
 
 /// Tells a client that it has connected to the peer port. etcd 3.5 serves gRPC there, so existing scripts may use that port by mistake.

@@ -1,7 +1,6 @@
 import EtcdBase
 import EtcdHTTP
 import EtcdSystem
-import Raft
 import Replica
 
 /// What members ask each other besides raft messages: the members, versions, leases, hashes. `PeerRoute` lists the questions.

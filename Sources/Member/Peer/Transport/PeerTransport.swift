@@ -2,7 +2,6 @@ import EtcdBase
 import EtcdHTTP
 import EtcdNetwork
 import EtcdSystem
-import EtcdWire
 import Histories
 import Raft
 import Replica
@@ -176,9 +175,6 @@ package final class PeerTransport: TimerHandler {
         assert(loop.isOwnedByThisThread)
         identity.origin = origin
     }
-
-    /// Since when messages have reached a member without a break; nil when they do not.
-    package func activeSince(_ id: MemberID) -> Instant? { peers[id]?.activeSince }
 
     // MARK: Sending
 

@@ -87,12 +87,6 @@ package struct PeerRequest: Sendable, Equatable {
     /// One of `RequestMethod.peer…`, which say what the body holds.
     package var question: RequestMethod
     package var body: Bytes
-
-    package init(token: UInt64, question: RequestMethod, body: Bytes) {
-        self.token = token
-        self.question = question
-        self.body = body
-    }
 }
 
 /// A request from a connection that keeps its client's certificate.

@@ -1,4 +1,3 @@
-import EtcdBase
 import EtcdSystem
 
 /// The TLS flags for clients, or those for other members.

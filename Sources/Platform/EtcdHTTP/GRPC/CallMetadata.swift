@@ -35,10 +35,6 @@ package struct CallMetadata: ~Copyable {
         get { part(versionRange) }
     }
 
-    package var clientAPIVersion: String? {
-        versionRange.isEmpty ? nil : String(decoding: clientAPIVersionBytes.array, as: UTF8.self)
-    }
-
     @_lifetime(borrow self)
     private func part(_ range: ByteRange) -> RawSpan {
         let whole = unsafe RawSpan(_unsafeBytes: base)

@@ -98,9 +98,6 @@ package final class GRPCClientCall: TimerHandler {
         self.init(GRPCRequestHead(path, metadata), deadline: deadline, handler)
     }
 
-    /// "/package.Service/Method".
-    package var path: String { head.path }
-
     package var isOver: Bool { handler == nil }
     /// Bytes of the request that have not been handed to a connection.
     package var queuedBytes: Int { outgoing.bytes }

@@ -4,17 +4,13 @@ import CEtcdNGHTTP2
 /// makes it once for each of its callers and methods.
 @safe
 package final class GRPCRequestHead {
-    /// "/package.Service/Method".
-    package let path: String
-    package let metadata: GRPCMetadata
     /// Why it cannot be sent; nil when all is well.
     let problem: String?
     /// The path, and then the metadata.
     let fields: HeaderFields
 
+    /// `path` has the form "/package.Service/Method".
     package init(_ path: String, _ metadata: GRPCMetadata = [:]) {
-        self.path = path
-        self.metadata = metadata
         problem = metadata.problem
         fields = HeaderFields([(":path", path)] + metadata.fields.map { ($0.name, $0.value) })
     }

@@ -1,5 +1,3 @@
-import EtcdBase
-
 /// How a call that this side made has ended.
 package struct GRPCStatus: Error, Equatable, Sendable {
     package var code: Int

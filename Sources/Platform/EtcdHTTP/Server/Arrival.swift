@@ -1,5 +1,4 @@
 import EtcdNetwork
-import EtcdSystem
 
 /// What a listener's connections may ask for.
 package enum Traffic: Sendable {

@@ -1,5 +1,4 @@
 import EtcdBase
-import EtcdSystem
 import Synchronization
 
 /// Counts one server's gRPC calls by method and status, and by the release that clients say they speak.

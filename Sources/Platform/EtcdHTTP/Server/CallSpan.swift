@@ -7,13 +7,6 @@ package struct TraceContext: Equatable, Sendable {
     package var span: UInt64
     /// The span that this one belongs to; 0 for the first one of a trace.
     package var parent: UInt64
-
-    package init(traceHigh: UInt64, traceLow: UInt64, span: UInt64, parent: UInt64) {
-        self.traceHigh = traceHigh
-        self.traceLow = traceLow
-        self.span = span
-        self.parent = parent
-    }
 }
 
 /// One gRPC call that has ended, for a program that collects traces.

@@ -1,5 +1,4 @@
 import EtcdBase
-import EtcdSystem
 
 /// Plain requests before anybody serves them: what the gate says of their heads, and how long their bodies may be.
 extension HTTPServer {

@@ -1,5 +1,4 @@
 import CEtcdSystem
-import EtcdBase
 import EtcdSystem
 import Synchronization
 

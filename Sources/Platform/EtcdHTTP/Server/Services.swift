@@ -1,5 +1,3 @@
-import EtcdBase
-
 // What an application gives an `HTTPServer`: one of these for each kind of traffic that it serves. Everything is called on the
 // loop's thread; spans are valid during the call. Each call or request ends exactly once: by the application's answer, or by the
 // server with `streamClosed` or `requestClosed`.

@@ -1,4 +1,3 @@
-import CEtcdOpenSSL
 import EtcdBase
 import EtcdSystem
 

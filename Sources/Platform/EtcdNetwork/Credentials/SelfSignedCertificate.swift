@@ -1,5 +1,4 @@
 import CEtcdOpenSSL
-import EtcdBase
 import EtcdSystem
 import Synchronization
 

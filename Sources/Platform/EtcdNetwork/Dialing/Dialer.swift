@@ -1,5 +1,4 @@
 import CEtcdSystem
-import EtcdBase
 import EtcdSystem
 
 /// How clients open connections to servers. The plain one opens sockets; others put a layer over them or connect within the process.

@@ -1,4 +1,3 @@
-import CEtcdSystem
 import EtcdBase
 import EtcdSystem
 import Synchronization

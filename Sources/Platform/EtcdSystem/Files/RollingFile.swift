@@ -1,6 +1,4 @@
-import CEtcdSystem
 import EtcdBase
-import Glibc
 import Synchronization
 
 /// When a `RollingFile` begins anew, and what becomes of its earlier parts. The same settings as those of etcd's log files.

@@ -1,6 +1,4 @@
-import CEtcdSystem
 import EtcdBase
-import Glibc
 
 /// The systemd journal, to which each log line goes with its level (systemd's "Native Journal Protocol").
 package final class Journal: Sendable {

@@ -1,4 +1,3 @@
-import EtcdBase
 import Synchronization
 
 /// The memory that counts against the limit of the process, and that the kernel cannot reclaim.

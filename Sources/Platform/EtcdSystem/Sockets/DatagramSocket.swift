@@ -1,5 +1,4 @@
 import CEtcdSystem
-import EtcdBase
 import Glibc
 
 /// Sends messages to a socket in the file system, or in Linux's abstract namespace if its name begins with `@`. Any thread may use it.

@@ -1,5 +1,3 @@
-import EtcdBase
-
 /// The server's side of a connection to an address that takes both `http` and `https`. The client's first byte decides. Loop's thread.
 package final class OptionalTLSLayer: ByteStreamLayer {
     private let descriptor: Int32

@@ -1,6 +1,5 @@
 import CEtcdOpenSSL
 import CEtcdSystem
-import EtcdBase
 
 /// The socket as OpenSSL sees it. Its own would raise a signal when the other side is gone.
 ///

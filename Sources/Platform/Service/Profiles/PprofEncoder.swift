@@ -3,7 +3,6 @@ import CommandLine
 import EtcdBase
 import EtcdSystem
 import EtcdWire
-import TextFormats
 
 /// Writes stacks in the format of `go tool pprof` (proto/profile.proto in google/pprof). The profile includes the function names, so the tool
 /// needs no executable.

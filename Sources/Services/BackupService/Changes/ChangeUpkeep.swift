@@ -1,4 +1,3 @@
-import EtcdBase
 import EtcdSystem
 
 /// Looks after the stored changes of the running recording: checks each file once, removes those that a merged one covers, and asks for a snapshot if

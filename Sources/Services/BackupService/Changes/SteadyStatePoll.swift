@@ -1,5 +1,4 @@
 import EtcdBase
-import EtcdClientCore
 import EtcdSystem
 import EtcdWire
 import Offline

@@ -1,5 +1,4 @@
 import ConfdTemplates
-import EtcdBase
 import EtcdClientCore
 import EtcdNetwork
 import EtcdSystem

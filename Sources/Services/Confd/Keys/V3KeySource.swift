@@ -1,7 +1,6 @@
 import ConfdTemplates
 import EtcdBase
 import EtcdClientCore
-import EtcdHTTP
 import EtcdSystem
 import EtcdWire
 

@@ -2,7 +2,6 @@ import CEtcdSystem
 import CommandLine
 import ConfdTemplates
 import EtcdBase
-import EtcdHTTP
 import EtcdSystem
 import Glibc
 import Service

@@ -1,5 +1,4 @@
 import ConfdTemplates
-import EtcdBase
 import EtcdSystem
 
 /// What all resources share. Loop's thread.

@@ -1,7 +1,6 @@
 import CommandLine
 import EtcdBase
 import EtcdClientCore
-import EtcdSystem
 
 /// Where keys are read, and as whom. Resources with equal settings share their connections.
 struct BackendSettings: Equatable, Sendable {

@@ -1,6 +1,5 @@
 import CommandLine
 import ConfdTemplates
-import EtcdBase
 import Glibc
 
 /// A check_cmd or a reload_cmd.

@@ -1,3 +1,4 @@
+import EtcdBase
 import GoTemplate
 import TextFormats
 

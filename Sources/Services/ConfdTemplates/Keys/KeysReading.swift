@@ -1,4 +1,3 @@
-import EtcdBase
 import EtcdWire
 
 /// The keys of a resource as they all were at one moment.

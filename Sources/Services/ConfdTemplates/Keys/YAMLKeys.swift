@@ -1,5 +1,4 @@
 import EtcdBase
-import GoTemplate
 import TextFormats
 
 /// A YAML or JSON text as keys: the names in maps and the positions in lists are the parts of their paths.

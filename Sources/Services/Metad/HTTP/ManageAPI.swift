@@ -1,7 +1,6 @@
 import EtcdBase
 import EtcdHTTP
 import EtcdSystem
-import Service
 import TextFormats
 
 /// Serves those who write the metadata or watch over the service. It applies no rules and asks for no login. Loop's thread.

@@ -1,4 +1,3 @@
-import EtcdBase
 import EtcdClientCore
 import EtcdSystem
 import EtcdWire

@@ -1,5 +1,4 @@
 import EtcdBase
-import EtcdClientCore
 import EtcdHTTP
 import EtcdWire
 

@@ -8,11 +8,6 @@ package struct ClusterFile: Sendable {
     let directory: String
     let logger: Logger
 
-    package init(directory: String, logger: Logger) {
-        self.directory = directory
-        self.logger = logger
-    }
-
     var path: String { directory + "/cluster" }
 
     /// Returns nil if no URLs are saved. Also creates the directory, which marks the data directory as a proxy's.

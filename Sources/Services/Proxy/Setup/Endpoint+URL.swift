@@ -1,6 +1,5 @@
 import EtcdBase
 import EtcdClientCore
-import EtcdSystem
 
 extension Endpoint {
     /// For plain requests. `isTLSDefault` counts without a scheme.

@@ -26,12 +26,6 @@ package struct MemberSource: Sendable {
         var urls: [TransportURL]
         var dialer: Dialer
         var file: ClusterFile
-
-        package init(urls: [TransportURL], dialer: Dialer, file: ClusterFile) {
-            self.urls = urls
-            self.dialer = dialer
-            self.file = file
-        }
     }
 
     package struct Records: Sendable, Equatable {

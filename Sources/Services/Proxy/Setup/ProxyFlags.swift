@@ -1,5 +1,4 @@
 import CommandLine
-import EtcdBase
 
 /// The flags of the proxy's commands. `grpc` and `gateway` have those of `etcd grpc-proxy start` and `etcd gateway start`, with their names
 /// and defaults (flags-etcd.tsv).

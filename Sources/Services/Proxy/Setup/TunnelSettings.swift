@@ -2,7 +2,6 @@ import CommandLine
 import EtcdBase
 import EtcdClientCore
 import EtcdNetwork
-import EtcdSystem
 
 /// The settings of `etcd-proxy gateway`.
 package struct TunnelSettings: Sendable {

@@ -1,6 +1,5 @@
 import CEtcdSystem
 import EtcdBase
-import EtcdClientCore
 import EtcdHTTP
 import EtcdNetwork
 import EtcdSystem

@@ -1,6 +1,5 @@
 import EtcdBase
 import EtcdNetwork
-import EtcdSystem
 
 /// The members that a gateway passes connections on to, and which of them gets the next one.
 ///

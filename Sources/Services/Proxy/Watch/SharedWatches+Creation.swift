@@ -74,7 +74,7 @@ extension SharedWatches {
         // If no watcher waits for the answer, the failure is no reason to end watches that a slow member still serves.
         let isOnlyRevisionCheck: Bool = question.parts.allSatisfy(\.watchers.isEmpty)
         guard !isOnlyRevisionCheck else { return link.revisionCheckAt = now + limits.jitter(limits.retryPauseMax) }
-        link.noteLoss(reason, since: question.askedAt, now: now, limits)
+        link.noteLoss(since: question.askedAt, now: now, limits)
         requeue(question, link)
         guard link.isLost(for: limits.answerPatience, now: now) else { return }
         endClients(of: link, reason) { !$0.requested.isEmpty }

@@ -1,5 +1,4 @@
 import EtcdBase
-import EtcdHTTP
 import EtcdWire
 
 /// The upstream side: feeds, the links' streams to members, and what comes on them.
@@ -110,11 +109,11 @@ extension SharedWatches {
     }
 
     /// The link's stream has ended.
-    mutating func lost(_ id: WatchLink.ID, _ reason: String, now: Instant) {
+    mutating func lost(_ id: WatchLink.ID, now: Instant) {
         guard let link = link(id), link.isOpen else { return }
         link.isOpen = false
         for feed in link.feeds.values { feed.noteRequest(id: feed.id) }
-        link.noteLoss(reason, since: now, now: now, limits)
+        link.noteLoss(since: now, now: now, limits)
         stir(link)
     }
 

@@ -68,7 +68,6 @@ final class WatchLink {
     var staysUntil: Instant = .init(nanoseconds: .min)
     /// Since when no member has answered.
     private(set) var lostSince: Instant?
-    private(set) var lossText = ""
     private var retryPause: Interval
     private(set) var retryAt = Instant(nanoseconds: .min)
     private var lastLoss = Instant(nanoseconds: .min)
@@ -108,9 +107,8 @@ final class WatchLink {
     }
 
     /// A member has not answered, or has no leader. Another one may, after a pause that grows with losses in short order.
-    func noteLoss(_ text: String, since start: Instant, now: Instant, _ limits: SharedWatchLimits) {
+    func noteLoss(since start: Instant, now: Instant, _ limits: SharedWatchLimits) {
         if now - lastLoss > limits.retryPauseMax + limits.retryPauseMax { retryPause = limits.retryPauseMin }
-        lossText = text
         lostSince = lostSince ?? start
         lastLoss = now
         retryAt = now + limits.jitter(retryPause)

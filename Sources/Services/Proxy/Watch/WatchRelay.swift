@@ -56,9 +56,6 @@ final class WatchRelay: TurnHandler, TimerHandler {
         watches.clients[stream.rawValue]?.resumes = metadata["client-api-version"] != nil
     }
 
-    /// The stream is one of a watch, and open.
-    func contains(_ stream: StreamHandle) -> Bool { watches.clients[stream.rawValue] != nil }
-
     func message(_ stream: StreamHandle, _ message: RawSpan) {
         do throws(WireError) { watches.receive(try Etcdserverpb.WatchRequest(decoding: message), from: stream.rawValue) } catch {
             watches.close(stream.rawValue)
@@ -224,7 +221,7 @@ final class WatchRelay: TurnHandler, TimerHandler {
         _ = channel.isRefusedByLearner(status, call.connection)
         guard streams[link] === call else { return }
         streams[link] = nil
-        watches.lost(link, status.message, now: channel.loop.now)
+        watches.lost(link, now: channel.loop.now)
     }
 
     fileprivate func answered(_ outcome: Result<Bytes, GRPCStatus>, _ link: WatchLink.ID, _ question: UInt64, on call: GRPCClientCall) {

@@ -1,5 +1,4 @@
 import EtcdBase
-import EtcdWire
 
 /// A client's Watch stream.
 final class WatchingClient {

@@ -1,5 +1,4 @@
 import CEtcdOpenSSL
-import EtcdBase
 
 /// An X.509 certificate (RFC 5280 §4.1), read by the rules of Go's crypto/x509: what Go cannot read is refused here too. OpenSSL only
 /// checks its signature. `ChainSearch` decides whether it is trusted. It never changes, so any thread may use it.

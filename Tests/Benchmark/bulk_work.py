@@ -29,6 +29,8 @@ from etcdtest.server import Server  # noqa: E402
 RATIO_MAX = 1.2
 START_SECONDS = 0.002
 VALUE_BYTES = 128
+# What a template prints for each key, by its `output_format`.
+CHECKED_LINES = {"toml": 'k{{base .Key}} = "{{.Value}}"', "yaml": 'k{{base .Key}}: "{{.Value}}"'}
 # Takes a folder of programs, and returns CPU seconds.
 Work = Callable[[pathlib.Path], float]
 
@@ -60,6 +62,8 @@ class Workbench:
         subprocess.run(["age", "-r", self.recipient, "-o", "packed", "snapshot.db.zst"], cwd=folder, check=True)
         confd = Confd(folder / "confd")
         confd.resource("list", '{{range gets "/services/*"}}{{.Key}}={{.Value}}\n{{end}}', keys=["/services"])
+        for form, line in CHECKED_LINES.items():
+            Confd(folder / form).resource(form, '{{range gets "/services/*"}}' + line + "\n{{end}}", keys=["/services"], output_format=form)
 
     def start(self, programs: pathlib.Path, command: str, output: int = subprocess.DEVNULL) -> subprocess.Popen:
         shutil.rmtree(self.folder / "out", ignore_errors=True)
@@ -91,6 +95,7 @@ class Workbench:
 
     def rows(self) -> dict[str, Work]:
         address = self.member.address
+        confd = f"etcd-confd --onetime --backend etcdv3 --node {address}"
         commands = [
             "etcdctl version", "etcdctl get /absent",
             *(f"etcdctl get --prefix registry/ -w {form}" for form in ("simple", "json", "fields", "protobuf")),
@@ -102,7 +107,9 @@ class Workbench:
         rows = {command: command for command in commands} | {
             "etcd-backup --once": f"etcd-backup --once --endpoints {address} --to out",
             "etcd-backup --once, packed": f"etcd-backup --once --endpoints {address} --to out --compress --encrypt-to {self.recipient}",
-            "etcd-confd --onetime": f"etcd-confd --onetime --confdir confd --config-file confd/confd.toml --backend etcdv3 --node {address}",
+        } | {
+            f"etcd-confd --onetime, {name}": f"{confd} --confdir {name} --config-file {name}/confd.toml"
+            for name in ["confd", *CHECKED_LINES]
         }
         works: dict[str, Work] = {name: lambda programs, command=command: self.run(programs, command) for name, command in rows.items()}
         return works | {"etcdctl watch": self.watch, "etcd-backup --continuous": self.record}

@@ -5,7 +5,7 @@ import socket
 
 import grpc
 from data_shapes import watching
-from meter import ALL, Meter, key, shape
+from meter import ALL, CALL_WAYS, Meter, key, shape
 
 from etcdtest import certificates
 from etcdtest.waiting import until
@@ -20,7 +20,7 @@ def log_in(meter: Meter, name: str) -> None:
     meter.metadata = [("token", meter.member.call("Authenticate", name=name, password="a secret word").token)]
 
 
-@shape(("20 users", {"count": 20}), ("200 users", {"count": 200}))
+@shape(("20 users", {"count": 20}), ("200 users", {"count": 200}), ways=CALL_WAYS)
 def users(meter: Meter, count: int) -> None:
     meter.start()
     names = [f"name{number}" for number in range(count)]
@@ -60,7 +60,7 @@ def watches(meter: Meter, count: int) -> None:
     meter.calls("RoleGrantPermission, to the watcher", [{"name": "reader", "perm": {"key": b"other%d" % n}} for n in range(50)], window=1)
 
 
-@shape()
+@shape(ways=CALL_WAYS)
 def coordination(meter: Meter) -> None:
     member = meter.start()
     member.call("LeaseGrant", ID=1, TTL=600)
@@ -71,7 +71,7 @@ def coordination(meter: Meter) -> None:
     meter.reads("Leader", 300, name=key(0))
     with meter.row("Observe", 100):
         for number in range(100):
-            assert next(member.client.observe(key(number))).kv.lease == 1
+            assert next(meter.client.observe(key(number))).kv.lease == 1
     meter.calls("Resign", leaders)
 
 
@@ -125,8 +125,9 @@ def shared_role(meter: Meter, count: int) -> None:
     meter.member.call("RoleAdd", name="shared")
     meter.send("RoleGrantPermission", ({"name": "shared", "perm": {"key": key(number)}} for number in range(count)), 16)
     meter.send("UserAdd", ({"name": f"name{number}", "options": {"no_password": True}} for number in range(count)), 16)
-    meter.calls("UserGrantRole, shared", [{"user": f"name{number}", "role": "shared"} for number in range(min(count, 300))])
-    meter.calls("RoleGrantPermission, shared", [{"name": "shared", "perm": {"key": key(count + number)}} for number in range(5)])
+    # Upstream etcd is so slow here that concurrent calls would time out.
+    meter.calls("UserGrantRole, shared", [{"user": f"name{number}", "role": "shared"} for number in range(min(count, 300))], window=1)
+    meter.calls("RoleGrantPermission, shared", [{"name": "shared", "perm": {"key": key(count + number)}} for number in range(5)], window=1)
 
 
 @shape(("40,000 keys", {"keys": 40_000}), ("400,000 keys", {"keys": 400_000}))

@@ -1,11 +1,11 @@
-"""Calls and commands whose cost depends on the data."""
+"""Calls and offline commands whose cost depends on the data."""
 
 import contextlib
 import http.client
 import pathlib
 import tempfile
 
-from meter import ALL, Meter, key, shape
+from meter import ALL, CALL_WAYS, WAYS, Meter, key, shape
 
 from etcdtest import ops
 from etcdtest.rpc import kv, lease, watch
@@ -13,7 +13,7 @@ from etcdtest.rpc import kv, lease, watch
 
 @shape(
     ("100 B", {"size": 100, "count": 1000}), ("100 kB", {"size": 100_000, "count": 200}),
-    ("100 B at a follower", {"size": 100, "count": 1000, "members": 3}))
+    ("100 B at a follower", {"size": 100, "count": 1000, "members": 3}), ways=WAYS)
 def single_keys(meter: Meter, size: int, count: int, members: int = 1) -> None:
     meter.start(members)
     value, keys = b"v" * size, [key(number * 7919 % count) for number in range(count)]
@@ -29,14 +29,14 @@ STORES = (
 
 
 def watching(meter: Meter, creations: list[dict]):
-    requests = (watch.WatchRequest(create_request=fields) for fields in creations)
-    call = meter.member.client.stream_stream("/etcdserverpb.Watch/Watch", watch.WatchRequest, watch.WatchResponse)
-    stream = call(requests, timeout=120, metadata=meter.metadata)
+    requests = [watch.WatchRequest(create_request=fields) for fields in creations]
+    call = meter.client.stream_stream("/etcdserverpb.Watch/Watch", watch.WatchRequest, watch.WatchResponse)
+    stream = call(meter.kept_open(requests), timeout=120, metadata=meter.metadata)
     meter.stack.callback(stream.cancel)
     return stream
 
 
-@shape(*STORES)
+@shape(*STORES, ways=CALL_WAYS)
 def whole_store(meter: Meter, keys: int, size: int) -> None:
     member = meter.start()
     meter.fill(keys, size)
@@ -48,7 +48,7 @@ def whole_store(meter: Meter, keys: int, size: int) -> None:
     meter.reads("Range, all by value", 2, **ALL, sort_target="VALUE", sort_order="ASCEND")
     meter.reads("Range, last 10 changed", 3, **ALL, sort_target="MOD", sort_order="DESCEND", limit=10)
     meter.reads("Txn, compares all values", 3, compare=[ops.compare("VALUE", "NOT_EQUAL", value=b"x", **ALL)])
-    if meter.is_ours:
+    if meter.is_ours and not meter.way:
         with meter.row("RangeStream", 1, writes=False):
             assert sum(map(len, member.client.channel.unary_stream("/etcdserverpb.KV/RangeStream")(kv.RangeRequest(**ALL).SerializeToString())))
     with meter.row("Watch, the whole history", 1, writes=False):
@@ -59,13 +59,13 @@ def whole_store(meter: Meter, keys: int, size: int) -> None:
     meter.reads("Hash", 3)
     meter.reads("HashKV", 3)
     with meter.row("Snapshot", 1):
-        assert sum(len(part.blob) for part in member.client.snapshot()) > keys * size
+        assert sum(len(part.blob) for part in meter.client.snapshot()) > keys * size
     meter.calls("Defragment", [{}])
     meter.calls("DeleteRange, all", [ALL])
     meter.calls("Compact", [{"revision": member.put(b"last").header.revision, "physical": True}])
 
 
-@shape(("8,000 values of 5 kB", {}))
+@shape(("8,000 values of 5 kB", {}), ways=WAYS)
 def sorted_values(meter: Meter) -> None:
     meter.start()
     meter.fill(8000, 5000)
@@ -95,19 +95,26 @@ def offline(meter: Meter, keys: int, size: int, leases: int = 0) -> None:
         meter.command("migrate", "--data-dir", member.data, "--target-version=3.5", "--force")
 
 
-@shape(("1,280 operations", {"count": 1280}), ("12,800 operations", {"count": 12_800}))
+@shape(("1,280 operations", {"count": 1280}), ("12,800 operations", {"count": 12_800}), ways=CALL_WAYS)
 def long_transaction(meter: Meter, count: int) -> None:
     meter.start()
     meter.calls("Txn, puts and deletes", [{"success": [ops.put(key(n), b"v") if n % 2 else ops.delete(key(n)) for n in range(count)]}] * 3, window=1)
 
 
-@shape(("300 leases", {"count": 300}), ("3,000 leases", {"count": 3000}), ("3,000 leases at a follower", {"count": 3000, "members": 3}))
+@shape(("300 leases", {"count": 300}), ("3,000 leases", {"count": 3000}), ("3,000 leases at a follower", {"count": 3000, "members": 3}),
+       ways=CALL_WAYS)
 def leases(meter: Meter, count: int, members: int = 1) -> None:
-    member, numbers = meter.start(members), range(1, count + 1)
+    meter.start(members)
+    numbers = range(1, count + 1)
     meter.calls("LeaseGrant", [{"ID": number, "TTL": 600} for number in numbers])
-    call = member.client.stream_stream("/etcdserverpb.Lease/LeaseKeepAlive", lease.LeaseKeepAliveRequest, lease.LeaseKeepAliveResponse)
+    call = meter.client.stream_stream("/etcdserverpb.Lease/LeaseKeepAlive", lease.LeaseKeepAliveRequest, lease.LeaseKeepAliveResponse)
     with meter.row("LeaseKeepAlive", count, writes=False):
-        assert [answer.TTL for answer in call(lease.LeaseKeepAliveRequest(ID=number) for number in numbers)] == [600] * count
+        requests = [lease.LeaseKeepAliveRequest(ID=number) for number in numbers]
+        # Over HTTP/1, upstream etcd stops reading a request once it has begun to answer.
+        for part in [[one] for one in requests] if meter.way == "as JSON" else [requests]:
+            stream = call(meter.kept_open(part))
+            assert [next(stream).TTL for _ in part] == [600] * len(part)
+            stream.cancel()
     meter.calls("LeaseTimeToLive", [{"ID": number, "keys": True} for number in numbers], writes=False)
     meter.reads("LeaseLeases", 20)
     meter.calls("LeaseRevoke", [{"ID": number} for number in numbers])
@@ -136,19 +143,3 @@ def v2_keys(meter: Meter, count: int, size: int) -> None:
     calls("GET, recursive", ["folder?recursive=true"] * 3)
     calls("DELETE", keys[:count // 10])
     calls("DELETE, recursive", ["folder?recursive=true"])
-
-
-@shape(("10,000 keys", {"keys": 10_000}), ("100,000 keys", {"keys": 100_000}))
-def client_commands(meter: Meter, keys: int) -> None:
-    meter.start()
-    meter.fill(keys, 200)
-    value = b"v" * (10 * keys)
-    for form in ("simple", "json", "fields", "protobuf"):
-        meter.client_command(f"get --prefix k/ -w {form}")
-    for words in ("get --prefix k/ --keys-only", "get k", "member list", "endpoint status", "endpoint hashkv", "lease grant 60", "user list"):
-        meter.client_command(words)
-    meter.client_command("put long", value)
-    meter.client_command("txn", b'\nput long "%s"\n\n\n' % value)
-    meter.client_command("txn -w json", b"".join(b'mod("%s") > "0"\n' % key(n) for n in range(keys // 10)) + b"\n\n\n")
-    meter.client_command("txn -w fields", b"\n" + b"".join(b"put %s value\n" % key(n) for n in range(keys // 10)) + b"\n\n")
-    meter.client_command("del --prefix k/ --prev-kv")

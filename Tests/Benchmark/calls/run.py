@@ -2,7 +2,7 @@
 
     run.py [--only TEXT] [--rounds N]
 
---only selects groups of rows by "calls, GROUP, VARIANT", which are listed on standard error. Keys are written in random order.
+--only selects groups of rows by "calls, GROUP, VARIANT, WAY", which are listed on standard error. Keys are written in random order.
 The exit status is 1 if a method of Tests/Contract/rpc.tsv or a command of etcdutl has no row, and 3 if no group is selected.
 """
 
@@ -17,6 +17,7 @@ import sys
 
 sys.path[1:1] = [str(pathlib.Path(__file__).resolve().parents[2] / folder) for folder in ("Support", "Benchmark", "Benchmark/ordinary")]
 
+import command_shapes  # noqa: E402, F401
 import control_shapes  # noqa: E402, F401
 from meter import SHAPES, Meter  # noqa: E402
 from tools import positive  # noqa: E402
@@ -40,12 +41,15 @@ def tenth(title: str) -> str:
 
 
 def print_table(found: dict[str, dict[str, list]]) -> None:
-    ours, etcd = ({title: statistics.median(cpu for cpu, _ in rounds) for title, rounds in found[kind].items()} for kind in TOOLS)
-    print("| call | ours, µs of CPU | etcd | ours ÷ etcd | ÷ a tenth of the data | replica thread |\n| --- |" + " ---: |" * 5)
+    def medians(column: int) -> list[dict[str, float]]:
+        return [{title: statistics.median(one[column] for one in rounds) for title, rounds in found[kind].items()} for kind in TOOLS]
+
+    (ours, etcd), (shares, _), (our_times, etcd_times) = map(medians, range(3))
+    print("| call | ours, µs of CPU | etcd | ours ÷ etcd | the same, elapsed | ÷ a tenth of the data | replica thread |\n| --- |" + " ---: |" * 6)
     for title in sorted(ours, key=lambda title: -ours[title] / etcd.get(title, float("inf"))):
-        ratio = f"{etcd[title]:,.0f} | {ours[title] / etcd[title]:.2f}" if title in etcd else " | "
+        ratio = f"{etcd[title]:,.0f} | {ours[title] / etcd[title]:.2f} | {our_times[title] / etcd_times[title]:.2f}" if title in etcd else " | | "
         growth = f"{ours[title] / ours[tenth(title)]:.1f}" if tenth(title) in ours.keys() - {title} else ""
-        print(f"| {title} | {ours[title]:,.0f} | {ratio} | {growth} | {statistics.median(share for _, share in found['ours'][title]):.0%} |")
+        print(f"| {title} | {ours[title]:,.0f} | {ratio} | {growth} | {shares[title]:.0%} |")
 
 
 def main() -> int:
@@ -53,7 +57,7 @@ def main() -> int:
     parser.add_argument("--only", action="append", metavar="TEXT")
     parser.add_argument("--rounds", type=positive(int), default=3)
     given = parser.parse_args()
-    groups = {f"calls, {one[0].__name__.replace('_', ' ')}, {one[1]}": one for one in SHAPES}
+    groups = {f"calls, {one[0].__name__.replace('_', ' ')}, {one[1]}, {one[2] or 'directly'}": one for one in SHAPES}
     selected = [name for name in groups if any(text in name for text in "|".join(given.only or []).split("|"))]
     if not selected:
         print(f"bench: no row of the fourth table is selected by --only {given.only}; its groups are:", *groups, sep="\n  ", file=sys.stderr)
@@ -62,10 +66,10 @@ def main() -> int:
     try:
         for name in selected * given.rounds:
             print(name, file=sys.stderr, flush=True)
-            function, variant, arguments = groups[name]
+            function, variant, way, arguments = groups[name]
             for kind, tool in TOOLS.items():
                 with contextlib.ExitStack() as stack:
-                    meter = Meter(kind, tool, variant, stack)
+                    meter = Meter(kind, tool, variant, stack, way)
                     function(meter, **arguments)
                 for title, figures in meter.rows.items():
                     found[kind][title].append(figures)

@@ -11,6 +11,7 @@ from typing import Any
 from etcdtest import paths
 from etcdtest.backup import Recorder
 from etcdtest.certificates import Authority, Security
+from etcdtest.cluster import wait_joinable
 from etcdtest.partition import Network
 from etcdtest.proxy import Proxy
 from etcdtest.server import Server
@@ -112,6 +113,7 @@ class World:
         for machine in first:
             machine.wait_ready()
         for machine in self.founders[len(first):]:
+            wait_joinable(first[0])
             self.join(machine)
             machine.wait_ready()
             self.promote(machine)

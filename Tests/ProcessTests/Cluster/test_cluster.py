@@ -38,6 +38,18 @@ def test_a_put_at_any_member_is_read_at_every_other(three):
         assert http(member.endpoint + "/health")[0] == 200
 
 
+def test_members_have_the_same_hash_although_one_has_forgotten_that_of_the_last_compaction(three):
+    restarted, other = three.followers()
+    revision = restarted.put(b"k", b"v").header.revision
+    restarted.call("Compact", revision=revision, physical=True)
+    for member in three.members:
+        until(lambda member=member: member.metric("etcd_debugging_mvcc_db_compaction_total_duration_milliseconds_count") == 1, member.log)
+    restarted.stop()
+    restarted.start()
+    assert restarted.call("HashKV", revision=revision).compact_revision > other.call("HashKV", revision=revision).compact_revision
+    assert three.same_hash() == revision
+
+
 def test_every_member_reports_the_same_leader_term_and_members(three):
     def agreed():
         statuses = [member.call("Status") for member in three.members]

@@ -52,6 +52,12 @@ class Refused(BaseException):
     """Ends the waiting, because the change was refused for another reason."""
 
 
+def wait_joinable(server: Server) -> None:
+    """A new upstream member may serve for seconds before it decides the cluster's version. Until then, a member that joins it exits."""
+    context = server.security.context if server.security else None
+    until(lambda: "not_decided" not in http(server.endpoint + "/version", context=context)[2], server.log_tail)
+
+
 class Member(Server):
     """One member. Its name, ports and directory stay the same after a restart."""
 
@@ -196,6 +202,8 @@ class Cluster:
 
     def announce(self, kind: str, learner=False) -> Member:
         """Adds a member to the list, but does not start it."""
+        if self.any().kind != "ours":
+            wait_joinable(self.any())
         member = self._made(kind)
         added = patiently(lambda: self.any().call("MemberAdd", peerURLs=[member.peer_url], isLearner=learner))
         member.initial_cluster = ",".join(
@@ -270,12 +278,16 @@ class Cluster:
         revision = until(lambda: members[0].call("Range", key=b"\0", count_only=True, timeout=10), "a linearizable read").header.revision
         for member in members:
             until(lambda: member.revision >= revision, lambda: f"revision {revision} at {member}, which has {member.revision}:\n{self.tails()}")
-        # The hash starts at the last compaction, and each member compacts when it applies the request.
-        def hashes():
-            answers = {str(member): member.call("HashKV", revision=revision) for member in members}
-            return {name: (one.hash, one.compact_revision) for name, one in answers.items()}
-        until(lambda: len({compacted for _, compacted in hashes().values()}) == 1, lambda: f"equal compact revisions: {hashes()}")
-        found = hashes()
+
+        def hashes(at: int) -> dict:
+            answers = {str(member): member.call("HashKV", revision=at) for member in members}
+            return {name: (one.hash, (one.compact_revision, at or one.hash_revision or one.header.revision)) for name, one in answers.items()}
+
+        # A hash starts at the last compaction, and each member compacts when it applies the request. At the revision of a compaction, a member may
+        # answer with the hash that it has remembered, which starts at the compaction before. It never does so for revision 0, the newest.
+        def comparable():
+            return next((found for found in map(hashes, (revision, 0)) if len({span for _, span in found.values()}) == 1), None)
+        found = until(comparable, lambda: f"equal compact revisions: {hashes(revision)}")
         assert len(set(found.values())) == 1, f"hashes at revision {revision} differ: {found}"
         return revision
 

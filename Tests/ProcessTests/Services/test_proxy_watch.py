@@ -2,6 +2,7 @@
 
 import collections
 import contextlib
+import os
 import queue
 import resource
 import socket
@@ -206,9 +207,9 @@ def test_ten_thousand_watchers_of_one_key_cost_the_member_one_watch(clusters):
         until(lambda: member.metric("etcd_debugging_mvcc_watcher_total") == 0, "the member's watch to end")
 
 
-def test_twenty_thousand_idle_clients_would_need_less_than_400_megabytes(clusters):
-    """Each on a connection of its own, on which it watches. There are 9,000, because descriptors are short on some machines."""
-    member, count = clusters("ours").any(), 9_000
+def watch_with_idle_clients(member) -> float:
+    """Each has a connection of its own, and gets one event. There are 9,000, because descriptors are short on some machines. Returns KiB for each."""
+    count = 9_000
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     assert hard >= count + 500, f"needs {count + 500} descriptors, the hard limit is {hard}"
     resource.setrlimit(resource.RLIMIT_NOFILE, (max(soft, count + 500), hard))
@@ -226,11 +227,22 @@ def test_twenty_thousand_idle_clients_would_need_less_than_400_megabytes(cluster
         for connection in connections:
             assert messages(1)(read_until(connection, messages(1)))
         kib = (proxy.anonymous_kib() - before) / count
-        print(f"{kib:.1f} KiB for each idle client that watches")
-        assert kib * 1024 * 20_000 < 400_000_000
         member.put(b"k", b"v")
         for connection in connections:
             assert messages(1)(read_until(connection, messages(1)))
+        return kib
+
+
+def test_thousands_of_idle_clients_all_get_an_event(clusters):
+    watch_with_idle_clients(clusters("ours").any())
+
+
+def test_twenty_thousand_idle_clients_would_need_less_than_400_megabytes(clusters, monkeypatch):
+    # AddressSanitizer holds back freed memory, which would count as the proxy's. The test above lets it do so, to find a use of such memory.
+    monkeypatch.setenv("ASAN_OPTIONS", os.environ.get("ASAN_OPTIONS", "") + " quarantine_size_mb=0")
+    kib = watch_with_idle_clients(clusters("ours").any())
+    print(f"{kib:.1f} KiB for each idle client that watches")
+    assert kib * 1024 * 20_000 < 400_000_000
 
 
 def test_a_client_that_does_not_read_costs_little_and_misses_nothing(clusters):

@@ -73,7 +73,9 @@ def test_a_member_that_long_keys_fill_deletes_a_thousand_at_a_time(client):
 
 
 def test_a_member_that_a_long_history_fills_can_be_compacted_after_a_restart(small, client):
-    while not is_refused(client, "Txn", success=puts(range(128))):
+    # It takes two million revisions. Short keys keep them from saturating the disk.
+    changes = [kv.RequestOp(request_put=kv.PutRequest(key=b"%d" % number)) for number in range(128)]
+    while not is_refused(client, "Txn", success=changes):
         pass
     small.stop()
     with contextlib.closing(Client(small.start().address)) as restarted:

@@ -7,7 +7,7 @@ import contextlib
 import json
 import os
 import time
-from http.client import HTTPConnection
+from http.client import HTTPConnection, IncompleteRead
 
 import grpc
 import pytest
@@ -138,7 +138,7 @@ def test_concurrent_v2_puts_are_served_until_their_history_fills_the_memory():
     def put(_) -> str:
         try:
             status, _, text = http(server.endpoint + "/v2/keys/k", "PUT", b"value=" + b"v" * 500_000, FORM)
-        except OSError:
+        except (OSError, IncompleteRead):
             # The uploads that were admitted earlier no longer fit beside the history.
             return "disconnected"
         return "served" if status in (200, 201) else "full" if "no memory for more keys or leases" in text else text

@@ -59,6 +59,7 @@ extension Replica {
     /// Runs once in every heartbeat interval. Periodic work belongs here, so that an idle member need not wake more often.
     mutating func tickParts(into effects: inout Effects) {
         raft.tick()
+        noteElectionTimeout()
         disk.timeQuorum(lastIndex: raft.lastIndex, committed: raft.committed, now: now)
         tickSites(into: &effects)
         weighDisputes(into: &effects)

@@ -38,4 +38,16 @@ import Testing
         let ticksLater = follower.replica?.raft.electionElapsed
         #expect(ticksLater == 1)
     }
+
+    @Test(arguments: [3, 5])
+    func `followers whose election timers expire in the same tick elect a leader in the next term`(size: Int) throws {
+        let cluster = try TestCluster(size)
+        let old = cluster.elect()
+        cluster.advance(.milliseconds(330))
+        let term = old.status.term.rawValue
+        for follower in cluster.followers { follower.replica?.raft.electionTimeout = 10 }
+        cluster.paused = [old.id]
+        #expect(try cluster.time { cluster.leader != nil } <= .milliseconds(1060))
+        #expect(cluster.leader?.status.term.rawValue == term + 1)
+    }
 }

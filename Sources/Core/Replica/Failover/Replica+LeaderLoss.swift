@@ -29,6 +29,11 @@ extension Replica {
         raft.succeedLeader()
     }
 
+    /// After Raft's tick, whose timer may expire before `givesUpAt`. Two followers would then grant each other's pre-votes, and split the vote.
+    mutating func noteElectionTimeout() {
+        if raft.role == .preCandidate, leaderWatch.givesUpAt != .distantFuture { giveUpLeader(.leaderSilent) }
+    }
+
     private mutating func noteLeaderMessages() {
         guard raft.leaderMessages != leaderWatch.messages else { return }
         leaderWatch.messages = raft.leaderMessages

@@ -104,6 +104,15 @@ static inline int csystem_accept(int listener) {
     return (int)syscall(SYS_accept4, listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
 }
 
+/// A pipe has one slot for each page of its size, and each packet takes a slot. If the system denies the larger size, splices are only shorter.
+static inline int csystem_splice_pipe(int *ends) {
+    if (syscall(SYS_pipe2, ends, O_CLOEXEC | O_NONBLOCK) != 0) return -1;
+    fcntl(ends[1], 1031 /* F_SETPIPE_SZ */, 512 << 10);
+    return 0;
+}
+
+static inline long csystem_splice(int from, int to, size_t count) { return syscall(SYS_splice, from, NULL, to, NULL, count, 2 /* SPLICE_F_NONBLOCK */); }
+
 static inline void csystem_ignore_broken_pipes(void) { signal(SIGPIPE, SIG_IGN); }
 
 static inline void csystem_name_thread(const char *name) { syscall(SYS_prctl, 15 /* PR_SET_NAME */, name, 0, 0, 0); }

@@ -38,6 +38,8 @@ final class Tunnel: ConnectorDelegate, TimerHandler {
 
     /// Separates a large transfer from the small responses of a busy client.
     private static let progressBytesMin: UInt64 = 16 << 10
+    /// For shorter reads, two copies cost less than a splice.
+    private static let spliceBytesMin: Int = 32 << 10
 
     init(_ descriptor: Int32, _ server: TunnelServer) {
         self.server = server
@@ -177,20 +179,28 @@ final class Tunnel: ConnectorDelegate, TimerHandler {
     /// False when one of the connections is broken.
     private func read(_ end: TunnelEnd, _ other: TunnelEnd, isClosed: Bool) -> Bool {
         let buffer: UnsafeMutableRawBufferPointer = unsafe .init(rebasing: server.buffer.prefix(server.memory.readBytesMax))
+        if end.lastReadBytes >= Self.spliceBytesMin, let moved = unsafe server.pipe.move(from: end.descriptor, to: other.descriptor, rest: buffer) {
+            return finishRead(of: moved.read, from: end, unsent: moved.unsent, to: other)
+        }
         switch unsafe Socket.read(end.descriptor, into: buffer) {
         case .wouldBlock: return true
         case .ended:
             end.hasEnded = true
             // Without our end, the socket is closed only if the connection is broken.
             return !isClosed || end.isShut
-        case .bytes(let count):
-            lastByteAt = server.loop.now
-            server.noteRead(bytes: count)
-            awaitsMember = end === client
-            if !awaitsMember { bytesFromMember += UInt64(count) }
-            if awaitsMember { hasSpoken = true } else if hasSpoken { hasAnswer = true }
-            return other.send(unsafe RawSpan(_unsafeStart: server.buffer.baseAddress.unsafelyUnwrapped, byteCount: count))
+        case .bytes(let count): return finishRead(of: count, from: end, unsent: count, to: other)
         }
+    }
+
+    /// Counts the bytes that were read, and sends the `unsent` ones, which are in the server's buffer. False when `other` is broken.
+    private func finishRead(of count: Int, from end: TunnelEnd, unsent: Int, to other: TunnelEnd) -> Bool {
+        end.lastReadBytes = count
+        lastByteAt = server.loop.now
+        server.noteRead(bytes: count)
+        awaitsMember = end === client
+        if !awaitsMember { bytesFromMember += UInt64(count) }
+        if awaitsMember { hasSpoken = true } else if hasSpoken { hasAnswer = true }
+        return other.send(unsafe RawSpan(_unsafeStart: server.buffer.baseAddress.unsafelyUnwrapped, byteCount: unsent))
     }
 
     /// Passes on the end of a direction, and says what each side waits for. A side is read when the other has taken everything.

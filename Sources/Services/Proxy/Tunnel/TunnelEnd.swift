@@ -20,6 +20,8 @@ final class TunnelEnd: EventHandler {
     private var drain = OutputDrain()
     /// This side has sent its last byte.
     var hasEnded = false
+    /// The size of the last read from this side, which predicts the size of the next.
+    var lastReadBytes: Int = 0
     /// This side has been told that no more comes.
     private(set) var isShut = false
     private var isClosed = false

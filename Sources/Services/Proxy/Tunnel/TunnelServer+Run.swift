@@ -18,7 +18,8 @@ extension TunnelServer {
             let tunnelsMax = descriptors.take(part: 2)
             let members: TunnelMembers = try TunnelMembers(settings.members, loop, own, logger: logger)
             let server = TunnelServer(
-                loop, listeners, settings.targets, members, own, retryDelay: settings.retryDelay, tunnelsMax: tunnelsMax, logger: logger)
+                loop, listeners, settings.targets, members, own, retryDelay: settings.retryDelay, pipe: try SplicePipe(), tunnelsMax: tunnelsMax,
+                logger: logger)
             let fallback: [ServiceRecord] = settings.members.isUpstreamCommand ? settings.targets : []
             let discovery = try settings.members.records.map { records in
                 try TunnelDiscovery(records, fallback: fallback, authoritiesFile: settings.authoritiesFile, loop, logger: logger) { server.use($0) }

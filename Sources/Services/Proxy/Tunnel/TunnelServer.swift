@@ -27,6 +27,7 @@ final class TunnelServer: EventHandler, TimerHandler {
     let members: TunnelMembers
     /// Every tunnel reads into it; what the other side does not take at once is copied.
     let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 128 << 10, alignment: 16)
+    let pipe: SplicePipe
 
     private let listeners: [Listener]
     private var registrations: [EventLoop.Registration] = []
@@ -50,8 +51,9 @@ final class TunnelServer: EventHandler, TimerHandler {
 
     init(
         _ loop: EventLoop, _ listeners: [Listener], _ targets: [ServiceRecord], _ members: TunnelMembers, _ own: OwnAddresses, retryDelay: Interval,
-        tunnelsMax: Int, logger: Logger
+        pipe: consuming SplicePipe, tunnelsMax: Int, logger: Logger
     ) {
+        self.pipe = pipe
         self.loop = loop
         self.listeners = listeners
         self.targets = TunnelTargets(targets, seed: Entropy.number())

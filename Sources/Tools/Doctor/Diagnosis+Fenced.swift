@@ -24,9 +24,8 @@ extension Diagnosis {
             let otherSide: [String] = member.otherSide ?? []
             let place: String = otherSide.isEmpty ? withoutRival : " The other history is at \(otherSide.joined(separator: ", "))."
             let name: String = member.state?.listed.first { $0.id == member.id }?.name ?? GoText.hex(member.id)
-            let evidence: String =
-                "\(name) at \(member.endpoint) serves nothing, because another history of the cluster has "
-                + "taken precedence; \(Self.unapplied(member))\(Self.loss(member))"
+            let cause: String = member.onlyWaits ? "it waits while a peer has other data" : "another history of the cluster has taken precedence"
+            let evidence: String = "\(name) at \(member.endpoint) serves nothing, because \(cause); \(Self.unapplied(member))\(Self.loss(member))"
             let listed: [UInt64] = facts.members.map(\.id).filter { $0 == member.id }
             findings.append(Finding(.fenced, hasQuorum ? .warning : .critical, listed, evidence, cure: cure + place))
         }

@@ -15,6 +15,7 @@ extension DoctorFacts {
         var hasMoreKeys: Bool = false
         /// The addresses of the other side. Nil if the member refuses `etcdctl cluster keep`.
         var otherSide: [String]?
+        var onlyWaits: Bool = false
     }
 }
 
@@ -29,6 +30,7 @@ extension Examination {
                 fenced.hasMoreKeys = !page.done
             }
             fenced.otherSide = ask(.siteKeep, at: address).map { Set($0.rivals.map(\.address)).ordered() }
+            fenced.onlyWaits = address.observations.onlyWaits
             facts.fenced.append(fenced)
         }
     }

@@ -34,6 +34,8 @@ package final class Examination {
         var waitsWithoutData: Bool = false
         /// By the last metrics that it gave.
         var fencedMember: UInt64?
+        /// That member is not fenced, and resumes when the peer with other data stops.
+        var onlyWaits: Bool = false
         /// Whether it has ever given a member's metrics.
         var hasPages: Bool = false
         var metricsAttempts: Int = 0
@@ -276,6 +278,7 @@ package final class Examination {
                     address.observations.hasPages = true
                 }
                 address.observations.waitsWithoutData = metrics[.waitsWithoutData] == 1
+                address.observations.onlyWaits = metrics.labels(.status, "status") == ["diverged"]
                 address.observations.fencedMember = [["fenced"], ["diverged"]].contains(metrics.labels(.status, "status")) ? metrics.memberID : nil
                 done(metrics)
             }

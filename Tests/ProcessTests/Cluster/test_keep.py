@@ -184,8 +184,9 @@ def test_a_waiting_member_is_kept_while_its_peer_runs(clusters):
     first.forget()
     first.spawn()
     until(lambda: "serves no clients" in first.log(), first.log)
-    [cure] = until(lambda: [one["cure"] for one in findings([first]) if one["name"] == "fenced"], "the finding")
-    assert f"--endpoints={first.address} cluster keep" in cure and second.peer_url in cure
+    [finding] = until(lambda: [one for one in findings([first]) if one["name"] == "fenced"], "the finding")
+    assert "it waits while a peer has other data" in finding["evidence"]
+    assert f"--endpoints={first.address} cluster keep" in finding["cure"] and second.peer_url in finding["cure"]
     until(lambda: "waits, and is EMPTY" in keep([first], "--dry-run"), first.log)
     follow_the_log(first)
     until(lambda: first.put(b"k", b"new"), first.log)

@@ -71,7 +71,7 @@ def test_the_old_majority_is_fenced_after_the_first_write_and_doctor_names_what_
         return [one["evidence"] for one in findings([first, old[0]]) if one["name"] == "fenced" and "keys" in one["evidence"]]
 
     [evidence] = until(named, "the finding")
-    assert evidence.endswith('of the keys "only-old"')
+    assert "has taken precedence" in evidence and evidence.endswith('of the keys "only-old"')
     kill(cluster.members)
     spawn(old)
     wait_fenced(*old)

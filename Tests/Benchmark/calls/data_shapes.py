@@ -5,7 +5,7 @@ import http.client
 import pathlib
 import tempfile
 
-from meter import ALL, CALL_WAYS, WAYS, Meter, key, shape
+from meter import ALL, CALL_WAYS, V2_WAYS, WAYS, Meter, key, shape
 
 from etcdtest import ops
 from etcdtest.rpc import kv, lease, watch
@@ -122,9 +122,10 @@ def leases(meter: Meter, count: int, members: int = 1) -> None:
 
 @shape(
     ("300 keys", {"count": 300, "size": 100}), ("3,000 keys", {"count": 3000, "size": 100}),
-    ("30,000 keys", {"count": 30_000, "size": 100}), ("values of 500 kB", {"count": 30, "size": 500_000}))
+    ("30,000 keys", {"count": 30_000, "size": 100}), ("values of 500 kB", {"count": 30, "size": 500_000}), ways=V2_WAYS)
 def v2_keys(meter: Meter, count: int, size: int) -> None:
-    connection = meter.stack.enter_context(contextlib.closing(http.client.HTTPConnection(meter.start().address)))
+    member = meter.start()
+    connection = meter.stack.enter_context(contextlib.closing(http.client.HTTPConnection((meter.proxy or member).address)))
 
     def calls(title: str, targets: list[str], body: bytes | None = None) -> None:
         verb = title.split(",")[0]

@@ -15,8 +15,9 @@ from collections.abc import Callable, Iterable, Iterator
 import load
 from json_client import JSONClient
 
-from etcdtest import ops
+from etcdtest import ops, paths
 from etcdtest.cluster import Cluster, Member
+from etcdtest.etcd_proxies import EtcdProxy
 from etcdtest.proxy import Proxy
 from etcdtest.rpc import UNARY
 
@@ -27,7 +28,8 @@ ALL = {"key": b"k/", "range_end": b"k0"}
 # A proxy is measured alone, in front of an etcd-swift member. The TCP proxy cannot tell calls apart, so only their size matters to it.
 CALL_WAYS = ("", "as JSON", "in the gRPC proxy")
 WAYS = (*CALL_WAYS, "in the TCP proxy")
-PROXY_MODES = {"in the gRPC proxy": "grpc", "in the TCP proxy": "gateway"}
+V2_WAYS = ("", "in the HTTP proxy")
+PROXY_MODES = {"in the gRPC proxy": "grpc", "in the TCP proxy": "gateway", "in the HTTP proxy": "http"}
 SHAPES: list[tuple[Callable, str, str, dict]] = []
 
 
@@ -49,7 +51,7 @@ class Meter:
         self.is_ours = kind == "ours"
         # Microseconds for each call, the part of them that the replica's thread took, and the elapsed microseconds.
         self.rows: dict[str, tuple[float, float, float]] = {}
-        self.proxy: Proxy | None = None
+        self.proxy: Proxy | EtcdProxy | None = None
         self.metadata = None
         self.has_ended = threading.Event()
         stack.callback(self.has_ended.set)
@@ -60,7 +62,9 @@ class Meter:
         self.cluster.start()
         self.member = self.cluster.followers()[0] if members > 1 else self.cluster.any()
         self.client = JSONClient(self.member.address) if self.way == "as JSON" else self.member.client
-        if mode := PROXY_MODES.get(self.way):
+        if (mode := PROXY_MODES.get(self.way)) == "http":
+            self.proxy = self.stack.enter_context(EtcdProxy(paths.OURS if self.is_ours else paths.REFERENCE, "--proxy", [self.member])).serve()
+        elif mode:
             self.proxy = self.stack.enter_context(Proxy(mode if self.is_ours else f"official {mode}", [self.member.address])).start()
             self.client = self.stack.enter_context(contextlib.closing(self.proxy.connect()))
             self.client.call("Status")

@@ -5,7 +5,6 @@ import concurrent.futures
 import contextlib
 import pathlib
 import select
-import threading
 import time
 
 import pytest
@@ -15,7 +14,6 @@ from etcdtest import paths
 from etcdtest.certificates import Authority, Security
 from etcdtest.cluster import patiently
 from etcdtest.proxy import Proxy
-from etcdtest.relay import Relay
 from etcdtest.rpc import authpb, watch
 from etcdtest.server import free_port
 from etcdtest.waiting import PATIENCE, until
@@ -217,26 +215,6 @@ def test_members_that_serve_http_on_a_port_of_its_own(clusters):
         member.flags += ["--listen-client-http-urls", f"http://{address}"]
     cluster.start()
     until(lambda: is_well(ask(cluster.members[0], "GET", "/ui/api/cluster", headers=PAGE, address=addresses[0]).json), "all three members")
-
-
-def test_a_member_whose_metrics_page_hangs_is_healthy(clusters):
-    cluster = clusters("ours", "ours", "ours", start=False, **UI)
-    m1, _, m3 = cluster.members
-    has_ended = threading.Event()
-
-    def hold_metrics(answer):
-        if b"# HELP" in answer:
-            has_ended.wait()
-        return answer
-
-    with contextlib.closing(Relay(m3.client_port)) as relay, contextlib.ExitStack() as stack:
-        stack.callback(has_ended.set)
-        relay.rewrite = hold_metrics
-        m3.flags += ["--advertise-client-urls", f"http://{relay.address}"]
-        cluster.start()
-        shows(m1, is_well)
-        m3.freeze()
-        shows(m1, lambda now: health(now) == WELL | {"m3": "unknown"})
 
 
 def test_polling_is_shared_and_adds_nothing_to_the_logs(clusters, tmp_path):

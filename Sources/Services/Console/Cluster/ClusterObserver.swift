@@ -245,7 +245,6 @@ final class ClusterObserver {
             address.reading = MemberReading(page: Array(member.metrics().utf8), after: address.reading)
             return
         }
-        let began: Instant = Clock.now
         get("/metrics", at: address, address.metricsPoll) { result in
             switch result {
             case .success(let response):
@@ -254,7 +253,7 @@ final class ClusterObserver {
                 address.failure = "it has no metrics of a member (HTTP status \(response.status))"
                 if let reading { return address.reading = reading }
             case .failure(let failure):
-                address.lacksMetrics = failure.kind == .closed || failure.kind == .malformed || address.readAnsweredAt > began
+                address.lacksMetrics = failure.kind == .closed || failure.kind == .malformed
                 address.failure = failure.reason
             }
             guard address.lacksMetrics, let status = address.reading, status.metrics == nil, Clock.now < status.at + Self.statusPause.scaled(by: 2)
@@ -265,9 +264,7 @@ final class ClusterObserver {
     private func confirmRead(_ address: MemberAddress) {
         get("/readyz/linearizable_read", at: address, address.readPoll) { result in
             switch result {
-            case .success(let response):
-                address.isConfirmed = response.status == 200 ? true : response.status == 503 ? false : nil
-                address.readAnsweredAt = Clock.now
+            case .success(let response): address.isConfirmed = response.status == 200 ? true : response.status == 503 ? false : nil
             case .failure(let failure): address.isConfirmed = failure.kind == .timedOut ? false : nil
             }
         }

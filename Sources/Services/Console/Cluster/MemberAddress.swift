@@ -44,8 +44,6 @@ final class MemberAddress {
     var alarms: [String] = []
     /// Whether the last linearizable read has succeeded; nil: none could be made.
     var isConfirmed: Bool?
-    /// When the last response to such a read came.
-    var readAnsweredAt: Instant = .never
 
     init(_ surveyed: SurveyAddress) { self.surveyed = surveyed }
 

@@ -217,7 +217,7 @@ def test_members_that_wait_for_an_upstream_peer_of_another_revision_refuse_the_c
     until(lambda: "has a lower revision" in restored[0].log(), restored[0].log)
     assert "cannot be overruled" in keep(restored[:1], "--yes", code=1)
     [cure, *_] = until(lambda: [one["cure"] for one in findings(restored[:1]) if one["name"] == "fenced"], "the finding")
-    assert "cluster keep" not in cure and "follow the advice there" in cure
+    assert "cluster keep" not in cure and "follow the advice there" in cure and "wait until this member resumes" in cure
     upstream.kill()
     check_serve(restored, b"saved")
 

@@ -1,4 +1,5 @@
 import CEtcdSystem
+import EtcdBase
 import Glibc
 
 /// Moves bytes from one socket to another inside the kernel, with splice(2). SIGPIPE must be ignored. One thread at a time.

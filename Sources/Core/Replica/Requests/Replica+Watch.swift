@@ -55,9 +55,9 @@ extension Replica {
             }
             watches.hub.create(
                 stream, create, store: state.store, now: now, into: &watches.outputs)
-            guard create.startRevision > state.store.currentRevision + 1, wasRewoundLately else { break }
-            if create.startRevision == .max {
-                // No member has that revision. With it, `etcd-proxy` asks whether the cluster was restored.
+            guard isFromLostHistory(create.startRevision) else { break }
+            if create.startRevision == WatchStart.restoreProbe {
+                // No member has that revision.
                 watches.hub.cancelFuture(stream, from: .max, store: state.store, into: &watches.outputs)
             } else {
                 // This member may only lag behind the one that its client has asked before.
@@ -75,11 +75,16 @@ extension Replica {
         return true
     }
 
+    private func isFromLostHistory(_ start: Int64) -> Bool {
+        let present = state.store.currentRevision
+        return WatchStart.isAhead(start, of: present) && (WatchStart.isFarAhead(start, of: present) || wasRewoundLately)
+    }
+
     /// Behind a read barrier, so that no member has the revision from which the watch starts. Its client has seen a history that a restore has
     /// replaced, and would wait in silence.
     mutating func endWatchFromLostHistory(_ read: WaitingRequest) throws(CallError) {
         let message = try decoded(Etcdserverpb.WatchRequest.self, read.block.span.subscripted(read.request.range))
-        guard case .createRequest(let create) = message.requestUnion else { return }
+        guard case .createRequest(let create) = message.requestUnion, isFromLostHistory(create.startRevision) else { return }
         let stream = WatchStreamID(loop: read.loop, rawValue: read.request.ticket)
         watches.hub.cancelFuture(stream, from: create.startRevision, store: state.store, into: &watches.outputs)
     }

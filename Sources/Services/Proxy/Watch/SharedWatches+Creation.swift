@@ -138,7 +138,7 @@ extension SharedWatches {
         watcherCount += 1
         // A stream with a token is ended whenever members forget the token. The feed then has to know whether its client would repeat an event.
         attach(watcher, readsOneMore: watcher.resumesEarly && client.resumes && client.link.metadata["token"] != nil && header.revision > 0)
-        if watcher.next > saturatingSum(header.revision, 1) { client.link.aheadOfCluster[ObjectIdentifier(watcher)] = watcher }
+        checkForLostHistory(watcher, header)
     }
 
     // MARK: - Feeds

@@ -191,14 +191,19 @@ extension SharedWatches {
 
     /// Passes a member's cancellation on.
     mutating func end(_ watcher: SharedWatcher, as response: MemberResponse) {
+        guard !response.cancelReason.isEmpty else { return cancel(watcher, compactedAt: response.compactRevision, response.header) }
+        detach(watcher)
+        if !watcher.client.isClosed { revoke(watcher, reason: response.cancelReason) }
+    }
+
+    mutating func cancel(_ watcher: SharedWatcher, compactedAt revision: Int64, _ header: Etcdserverpb.ResponseHeader) {
         detach(watcher)
         guard !watcher.client.isClosed else { return }
-        guard response.cancelReason.isEmpty else { return revoke(watcher, reason: response.cancelReason) }
         orders.respond(
             watcher.client.id,
-            .with(watcher.id, response.header) {
+            .with(watcher.id, header) {
                 $0.canceled = true
-                $0.compactRevision = response.compactRevision
+                $0.compactRevision = revision
             })
     }
 

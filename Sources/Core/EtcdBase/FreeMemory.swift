@@ -6,6 +6,8 @@ package struct FreeMemory: Sendable {
     package var fitsWork: @Sendable (Int) -> Bool = { _ in true }
     /// Whether a client may have so many bytes unread without being disconnected for them.
     package var fitsResponse: @Sendable (Int) -> Bool = { _ in true }
+    /// Whether log entries may take so many more bytes without slowing any client down.
+    package var fitsBacklog: @Sendable (Int) -> Bool = { _ in true }
     /// How much more data may be stored while so many bytes are kept free. Negative if those are not free.
     package var roomBeside: @Sendable (Int) -> Int = { _ in .max }
     /// Whether the database's file takes memory, as on tmpfs.

@@ -19,6 +19,7 @@ extension Replica {
         watchLeader()
         proposeLogins(into: &effects)
         try exchangeWithRaft(into: &effects)
+        limitBacklog()
         watchDisk(into: &effects)
         watchDiskSpace()
         tendSites(into: &effects)

@@ -34,6 +34,8 @@ package struct Replica: ~Copyable {
     var quotas: PrefixQuotas
     /// How much may be stored before the memory is measured again.
     var dataRoom: DataRoom = .init()
+    /// How many entries may wait for the disk.
+    var backlogLimit: BacklogLimit = .init()
     /// What shows that proposals are lost.
     var fences: FenceTracking
     /// What became of the proxies' calls, and the proxies that wait to be told.
@@ -314,7 +316,7 @@ package struct Replica: ~Copyable {
     }
 
     /// Whether anything can come of news (`Input.isNews`). If not, the driver may keep it for the next turn, which it would only make longer now.
-    package var isNewsAwaited: Bool { raft.isNewsAwaited || snapshots.receiving.hasArrived || isInstalling }
+    package var isNewsAwaited: Bool { raft.isNewsAwaited || snapshots.receiving.hasArrived || isInstalling || roomForEntries <= 0 }
 
     /// Until then a turn is likely to bring `nextDeadline` forward to `commitNewsWait` after itself, and the next one to take that back.
     package var earlyDeadlinesUntil: Instant { commitNews.expectedUntil }

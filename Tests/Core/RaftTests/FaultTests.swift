@@ -28,6 +28,7 @@ import Testing
             configuration.messageBytesMax = 200
             configuration.inflightMessagesMax = 4
             if seed % 5 == 0 { configuration.inflightBytesMax = 10 }
+            if seed % 3 == 1 { configuration.backlogBytesMax = 200 }
             configuration.preVote = seed % 4 != 0
             // Without both, a removed member may disturb the others forever (Raft §6, third issue).
             configuration.checkQuorum = seed % 3 != 0 || (faults.changes && !configuration.preVote)

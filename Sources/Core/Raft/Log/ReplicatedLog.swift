@@ -31,11 +31,17 @@ struct ReplicatedLog: ~Copyable {
     private(set) var snapshotInstalling: LogIndex?
     /// Data bytes of the entries after `committed`.
     private(set) var uncommittedBytes = 0
+    /// Memory of the entries that are committed and not applied.
+    private(set) var unappliedBytes: Int = 0
+    /// Memory of all entries that were ever appended, and of those among them whose writes have ended.
+    private var appendedBytes: Int = 0
+    private var syncedBytes: Int = 0
 
     /// A synced write that is not yet durable. `last` is the last entry of the present log that will then be on disk.
     private struct Flight {
         var number: WriteNumber
         var last: LogIndex
+        var appendedBytes: Int
     }
     /// Ascending by number; only a few at a time.
     private var flights: [Flight] = []
@@ -75,6 +81,7 @@ struct ReplicatedLog: ~Copyable {
         handedToLog = last.index
         durable = last.index
         for offset in Int(committed.rawValue - base.index.rawValue)..<ring.count { uncommittedBytes += ring.dataBytes(at: offset) }
+        unappliedBytes = bytes(after: applied, through: committed)
     }
 
     // MARK: Reading
@@ -87,6 +94,21 @@ struct ReplicatedLog: ~Copyable {
     var firstIndex: LogIndex { base.index.next }
     /// What the entries take in memory.
     var bytes: Int { ring.bytes + ring.count * MemoryLayout<Entry>.stride }
+
+    /// Memory of the entries that need nothing from another member to leave it: those that are not durable yet, or committed and not applied.
+    var backlogBytes: Int {
+        guard committed >= durable else { return unappliedBytes + appendedBytes - syncedBytes }
+        return unappliedBytes + uncommittedBytes + Int(lastIndex.rawValue - committed.rawValue) * MemoryLayout<Entry>.stride
+    }
+
+    private func bytes(after first: LogIndex, through last: LogIndex) -> Int {
+        var (index, sum) = (Swift.max(first, base.index), 0)
+        while index < last {
+            index = index.next
+            sum += ring.dataBytes(at: offset(of: index)) + MemoryLayout<Entry>.stride
+        }
+        return sum
+    }
 
     private func offset(of index: LogIndex) -> Int { Int(truncatingIfNeeded: index.rawValue &- base.index.rawValue &- 1) }
 
@@ -187,6 +209,7 @@ struct ReplicatedLog: ~Copyable {
         precondition(entry.index == lastIndex.next)
         assert(entry.term >= last.term)
         uncommittedBytes += entry.data.count
+        appendedBytes += entry.data.count + MemoryLayout<Entry>.stride
         ring.append(entry)
     }
 
@@ -214,11 +237,9 @@ struct ReplicatedLog: ~Copyable {
     mutating func commit(to index: LogIndex) -> Bool {
         guard index > committed else { return false }
         precondition(index <= lastIndex, "commit \(index) beyond the last entry \(lastIndex)")
-        var position = committed.next
-        while position <= index {
-            uncommittedBytes -= ring.dataBytes(at: offset(of: position))
-            position = position.next
-        }
+        let moved = bytes(after: committed, through: index)
+        unappliedBytes += moved
+        uncommittedBytes -= moved - Int(index.rawValue - committed.rawValue) * MemoryLayout<Entry>.stride
         committed = index
         assert(uncommittedBytes >= 0)
         return true
@@ -232,7 +253,7 @@ struct ReplicatedLog: ~Copyable {
         limitDurable(to: Swift.min(durable, committed))
         base = position
         committed = position.index
-        uncommittedBytes = 0
+        (uncommittedBytes, unappliedBytes) = (0, 0)
         for entry in entries { append(entry) }
         handedToLog = lastIndex
         snapshotToWrite = snapshot
@@ -281,7 +302,7 @@ struct ReplicatedLog: ~Copyable {
         lastWrite = WriteNumber(lastWrite.rawValue + 1)
         if synced {
             lastSyncedWrite = lastWrite
-            flights.append(Flight(number: lastWrite, last: handedToLog))
+            flights.append(Flight(number: lastWrite, last: handedToLog, appendedBytes: appendedBytes))
             #if PLANTED_BUGS
                 if PlantedBug.isActive(.acknowledgeBeforeSync) { persisted(through: lastWrite) }
             #endif
@@ -296,6 +317,7 @@ struct ReplicatedLog: ~Copyable {
         var done = 0
         while done < flights.count, flights[done].number <= number {
             durable = Swift.max(durable, flights[done].last)
+            syncedBytes = flights[done].appendedBytes
             done += 1
         }
         flights.removeFirst(done)
@@ -337,6 +359,8 @@ struct ReplicatedLog: ~Copyable {
 
     mutating func applied(through index: LogIndex) {
         precondition(index <= handedToApply, "entry \(index) was never handed out to be applied")
+        unappliedBytes -= bytes(after: applied, through: index)
         applied = Swift.max(applied, index)
+        assert(unappliedBytes >= 0)
     }
 }

@@ -17,6 +17,8 @@ package struct RaftConfiguration: Sendable {
     package var inflightMessagesMax: Int
     /// With so much entry data unanswered, a follower gets only empty appends. It keeps the entries in memory until its disk has them.
     package var inflightBytesMax: Int = .max
+    /// The limit of `RaftNode.backlogBytes`. One message, or one step of the commit index, may exceed it.
+    package var backlogBytesMax: Int = .max
     /// Bytes of uncommitted entry data that a leader accepts. The first proposal is always accepted.
     package var uncommittedBytesMax: Int
     /// Read requests that may wait for a leader or for a round. Beyond this, own requests are refused and other members' dropped.

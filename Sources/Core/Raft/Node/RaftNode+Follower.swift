@@ -11,6 +11,8 @@ extension RaftNode {
             difference = LogPosition(index: index, term: term)
         }
         if let difference, difference.term == term { return refuse(message, .otherEntryOfSameTerm(at: difference.index)) }
+        // An append may be what confirms a snapshot, which replaces the backlog.
+        if isBacklogFull, offered == nil { return declineAppend(message) }
         if message.index < log.committed {
             if let index = conflictWithCommitted(message) {
                 refuse(message, .conflictWithCommitted(at: index, commit: log.committed))

@@ -58,7 +58,7 @@ extension RaftNode {
     /// Raft §5.4.2: only entries of the leader's own term are committed by counting members; earlier entries are committed with
     /// them.
     mutating func advanceCommit() {
-        guard role == .leader else { return }
+        guard role == .leader, !isBacklogFull else { return }
         let index = LogIndex(membership.reached(.match))
         #if PLANTED_BUGS
             if PlantedBug.isActive(.commitOlderTerm) { _ = log.commit(to: index) }

@@ -34,7 +34,9 @@ extension RaftNode {
 
     /// Reports that the entries up to `index`, which an output handed out, are applied.
     package mutating func applied(through index: LogIndex) {
+        let wasFull = isBacklogFull
         log.applied(through: index)
+        if wasFull { advanceCommit() }
         guard role == .leader, membership.autoLeave, membership.isJoint, log.applied >= pendingChange else { return }
         // Raft §6: the leader itself proposes the second half of a joint change.
         append(kind: .configurationChangeV2, data: Bytes())
@@ -49,4 +51,7 @@ extension RaftNode {
     package mutating func compactShared(keeping bytes: Int) {
         log.compact(through: log.lastIndex(atOrBefore: Swift.min(heldByAll, log.applied), followedBy: bytes))
     }
+
+    /// The same for entries that another member may still need.
+    package mutating func compactApplied(keeping bytes: Int) { log.compact(through: log.lastIndex(atOrBefore: log.applied, followedBy: bytes)) }
 }

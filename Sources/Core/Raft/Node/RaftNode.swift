@@ -108,6 +108,11 @@ package struct RaftNode: ~Copyable {
         (configuration.uncommittedBytesMax, configuration.inflightBytesMax) = (uncommittedBytes, inflightBytes)
     }
 
+    package mutating func setBacklogLimit(_ bytes: Int) {
+        configuration.backlogBytesMax = bytes
+        advanceCommit()
+    }
+
     private init(_ configuration: RaftConfiguration, _ recovered: RecoveredState, _ recoveredLog: consuming ReplicatedLog, _ random: RandomSource) {
         self.configuration = configuration
         self.random = random

@@ -124,11 +124,15 @@ extension Replica {
         #if PLANTED_BUGS
             if PlantedBug.isActive(.stalledLeaderStays) { return }
         #endif
-        guard disk.isOverdue, isBehind, raft.isLeader, raft.transferee == .zero, hasVoterWithFasterDisk else { return }
+        guard raft.isLeader, raft.transferee == .zero else { return }
+        let isLogOverdue = disk.isOverdue && isBehind && hasVoterWithFasterDisk
+        // With a full backlog, a leader commits nothing until its database continues.
+        guard isLogOverdue || disk.isDatabaseStalled && raft.isBacklogFull else { return }
         guard handOver(), disk.handsOverIn != raft.term else { return }
         disk.handsOverIn = raft.term
+        let progress = isLogOverdue ? "its log is durable up to \(raft.durable)" : "it has applied entries up to \(raft.applied)"
         effects.warnings.append(
-            "this member's disk stalls: the others have entry \(raft.committed), and its log is durable up to \(raft.durable). It is transferring "
-                + "leadership to member \(raft.transferee.hex)")
+            "this member's disk stalls: the others have entry \(raft.committed), and \(progress). It is transferring leadership to member "
+                + raft.transferee.hex)
     }
 }

@@ -129,6 +129,8 @@ extension Replica {
         let before = raft.logBytes
         guard before > configuration.sharedLogBytes, !isLogNeededForSnapshots() else { return }
         raft.compactShared(keeping: configuration.sharedLogBytes)
+        // A follower keeps entries only in case it is elected. On a slow disk, its next snapshot would remove them too late.
+        if !raft.isLeader { raft.compactApplied(keeping: configuration.logBytesMax) }
         // A start reads them again, so they still count for the next snapshot.
         snapshots.own.logBytes -= before - raft.logBytes
     }

@@ -69,6 +69,8 @@ package struct ReplicaConfiguration: Sendable {
     package var appliedBytesMax: Int = 64 << 20
     /// No entry is applied while the rows that the database has yet to commit take more memory.
     package var overlayBytesMax: Int = .max
+    /// Entries that wait for this member's disk may always take so much memory, and more while it is free (`BacklogLimit`).
+    package var backlogBytes: Int = 256 << 20
     /// Bytes of proposals that may wait to be committed.
     package var uncommittedBytesMax = 1 << 28
     /// Rounds of linearizable reads that may wait for a leader or for its answer.

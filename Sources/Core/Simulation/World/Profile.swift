@@ -201,6 +201,8 @@ struct RunLimits: Sendable {
         replica.commitsInFlight = dice.within(1...3)
         // With the smallest batches, applying also waits for the database.
         if replica.commitOperations < 16 { (replica.appliedBytesMax, replica.overlayBytesMax) = (1 << 10, replica.commitOperations << 10) }
+        // With a few more, the memory has little room for the entries that wait for the disk.
+        if replica.commitOperations < 32 { (replica.backlogBytes, replica.freeMemory.fitsBacklog) = (1 << 10, { $0 < 4 << 10 }) }
         replica.progressInterval = .seconds(dice.pick([5, 30, 600]))
         replica.watchStreamBytes = dice.pick([1 << 10, 1 << 14, 1 << 20])
         replica.quotaBytes = 0
@@ -235,6 +237,7 @@ struct RunLimits: Sendable {
         replica.inflightMessagesMax = defaults.inflightMessagesMax
         replica.commitOperations = defaults.commitOperations
         (replica.appliedBytesMax, replica.overlayBytesMax) = (defaults.appliedBytesMax, defaults.overlayBytesMax)
+        replica.backlogBytes = defaults.backlogBytes
         replica.catchUpEntries = max(replica.catchUpEntries, 50)
         replica.snapshotCount = max(replica.snapshotCount, 50)
         replica.servesAsLearner = true

@@ -19,6 +19,7 @@ extension ReplicaConfiguration {
         catchUpBytesMax = memory.bound(catchUpBytesMax, part: 4, atLeast: requests)
         uncommittedBytesMax = memory.bound(uncommittedBytesMax, part: 8, atLeast: 2 * requests)
         inflightBytesMax = memory.bound(inflightBytesMax, part: 3, atLeast: 2 * maxRequestBytes)
+        backlogBytes = memory.bound(backlogBytes, part: 32, atLeast: 2 << 20)
         appliedBytesMax = memory.bound(appliedBytesMax, part: 32)
         answerBytesInMaking = memory.bound(answerBytesInMaking, part: 32)
         answerBytesAtOnce = memory.bound(answerBytesAtOnce, part: 512, atLeast: 256 << 10)

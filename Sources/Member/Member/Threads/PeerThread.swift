@@ -52,6 +52,8 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
     private var drainedWork: [PeerWork] = []
     private var drainedAnswers: [ResponseBatch] = []
     private var deliveredBytes = 0
+    /// What this thread has taken of the `EntryCredit`.
+    private var entryBytes: Int = 0
     private var hasNamedSpare = false
     private let timeline: Timeline
     /// Those that were active, and are not now.
@@ -263,8 +265,13 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
         assert(loop.isOwnedByThisThread)
         if !arrived.isEmpty {
             if arrived.allSatisfy(Self.mayWait) { loop.forgiveWork() }
-            replica.bring(.input(.peer(exchange(&arrived, with: []))), in: loop)
+            let bytes = EntryCredit.bytes(of: arrived)
+            var input = ReplicaInput.input(.peer(exchange(&arrived, with: [])))
+            input.entryBytes = bytes
+            entryBytes += bytes
+            replica.bring(input, in: loop)
         }
+        transport.pausesAppends = replica.entryCredit.isUsedUp(by: entryBytes)
         if !posted.isEmpty {
             replica.post(.input(.posted(posted)))
             posted = []

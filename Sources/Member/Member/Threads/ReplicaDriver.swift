@@ -42,6 +42,8 @@ struct ReplicaDriver: ~Copyable {
     /// The memory limit to which the replica was last fitted.
     private var memoryBytes: Int = 0
     private var inputs: [ReplicaInput] = []
+    /// The sum of all inputs' `entryBytes`.
+    private var entryBytes: Int = 0
     private var effects: Effects
     /// Threads that have got something in this turn, in the order in which they are to go on.
     private var receivers: [Waker] = []
@@ -195,6 +197,7 @@ struct ReplicaDriver: ~Copyable {
         // Taken out one by one, which moves them. A loop over the array would copy each.
         inputs.reverse()
         while let input = inputs.popLast() {
+            entryBytes += input.entryBytes
             switch input.kind {
             case .requests(let batch): replica.step(.requests(batch), now: now, into: &effects)
             case .input(let input): replica.step(input, now: now, into: &effects)
@@ -213,6 +216,7 @@ struct ReplicaDriver: ~Copyable {
         noteSlowness(now: now)
         SpaceGuard.uncommittedBytes.store(replica.uncommittedDatabaseBytes, ordering: .relaxed)
         carryOut(backlog)
+        if inbox.entryCredit.allow(replica.roomForEntries, after: entryBytes) { peers.waker.wake() }
         if !effects.reads.isEmpty { startReads(inbox) }
         replica.isBacklogged = backlog.isFull
         endsAt = departure.end(isLeader: status.isLeader, hasLeader: status.hasLeader, owesLeases: replica.owesLeaseDeadlines, now: now) ?? now

@@ -26,6 +26,8 @@ struct ReplicaInput: Sendable {
     let size: Int?
     /// Says only that entries are durable, here or on other members.
     let isNews: Bool
+    /// What it takes of the `EntryCredit`.
+    var entryBytes: Int = 0
 
     private init(_ kind: Kind, size: Int? = nil, isNews: Bool = false) {
         self.kind = kind
@@ -61,6 +63,7 @@ final class ReplicaInbox: Sendable {
     let busyUntil = Atomic<Int64>(0)
     let alarm = ReplicaAlarm()
     let backlog = AnswerBacklog(.ofProcess)
+    let entryCredit: EntryCredit = .init()
     /// A thread takes at most so many turns in a row for others.
     private static let turnsMax = 3
     /// False: only the replica's own thread takes its turns (`--shared-turns=false`).

@@ -74,6 +74,8 @@ final class StreamReader: HTTP1ClientHandler, TimerHandler {
         giveUp(connection, "read", reason)
     }
 
+    func setPaused(_ isPaused: Bool) { if isUp { connection?.isPaused = isPaused } }
+
     func timerFired(_ tag: UInt64, now: Instant) { dial() }
 
     private func redialAfterFailure() {

@@ -143,7 +143,13 @@ final class PeerLink {
     /// Its messages come by a stream at this moment.
     var hasMessageStream: Bool { readers.contains { $0.kind == .message && $0.isUp } }
 
+    /// Without the message stream, the peer may have exited. Only a stream that is read to its end shows that.
+    func updatePause() {
+        for reader in readers where reader.kind == .append { reader.setPaused(transport.pausesAppends && hasMessageStream) }
+    }
+
     func readerChanged(isUp: Bool) {
+        updatePause()
         let before = readersUp
         readersUp += isUp ? 1 : -1
         guard !transport.isClosed else { return }

@@ -42,6 +42,9 @@ package final class PeerTransport: TimerHandler {
     private(set) var removed: Set<MemberID> = []
     private(set) var isJoining = false
 
+    /// While this is set, the append streams are not read. Heartbeats and votes have a stream of their own.
+    package var pausesAppends: Bool = false { didSet { if pausesAppends != oldValue { for link in peerList { link.updatePause() } } } }
+
     /// The writer of each response that carries a stream.
     private var writers: [StreamHandle: StreamWriter] = [:]
     var writersToFlush: [StreamWriter] = []

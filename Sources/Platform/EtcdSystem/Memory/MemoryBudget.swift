@@ -34,6 +34,7 @@ package struct MemoryBudget: Sendable {
         // The kernel cannot reclaim the code that is running, or the pages that are being written.
         free.fitsWork = { fits($0, below: limit.bytes - max(limit.bytes / 32, 6 << 20)) }
         free.fitsResponse = { $0 <= guaranteedBytes || fits($0, below: disconnectionBytes) }
+        free.fitsBacklog = { fits($0, below: backpressureBytes) }
         free.roomBeside = { fits($0, below: fullBytes) ? max(0, fullBytes - $0 - (measure()?.totalBytes ?? 0)) : -1 }
         free.holdsFiles = FilesInMemory.areCounted
         (free.shortageText, free.fullText) = (limit.tooLowText, limit.shortageText)

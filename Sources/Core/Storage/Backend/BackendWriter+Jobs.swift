@@ -1,11 +1,5 @@
 import EtcdBase
 
-/// A bucket's contents, ascending.
-struct BucketCopy: Sendable {
-    let bucket: Bucket
-    var contents: [(key: [UInt8], value: [UInt8])] = []
-}
-
 /// A row to be deleted.
 struct EngineDeletion: Sendable {
     let revision: Revision
@@ -39,24 +33,25 @@ extension BackendWriter {
         return result
     }
 
-    /// All buckets except `key`, and the revision of the last row, from one transaction. The bucket of v2 keys may be large, and is left out
-    /// where it is not wanted.
-    func copyBuckets(hasV2Keys: Bool) throws(BackendError) -> (buckets: [BucketCopy], lastRow: Revision?) {
+    /// The contents of a bucket other than `key` as etcd has them, ascending. Only this thread commits, so the calls of one slice see the same state.
+    func readBucket(_ bucket: Bucket, _ body: (RawSpan, RawSpan) throws(BackendError) -> Void) throws(BackendError) {
+        let ownKeys = bucket == .meta ? [MetaKey.entryMark.bytes, MetaKey.revisionTimes.bytes] : []
         let damage = BackendDamage()
         let reader = try engine.makeReader(noting: damage)
-        var copies: [BucketCopy] = []
-        for bucket in Bucket.allCases where bucket != .key && (hasV2Keys || bucket != .v2) {
-            var copy = BucketCopy(bucket: bucket)
-            _ = reader.scan(bucket) { key, value in
-                copy.contents.append((key.array, value.array))
-                return true
-            }
-            if bucket == .meta { copy.contents.removeAll { $0.key == MetaKey.entryMark.bytes || $0.key == MetaKey.revisionTimes.bytes } }
-            copies.append(copy)
+        var failure: BackendError?
+        _ = reader.scan(bucket) { key, value in
+            if !ownKeys.isEmpty, ownKeys.contains(key.array) { return true }
+            do throws(BackendError) { try body(key, value) } catch { failure = error }
+            return failure == nil
         }
-        let last = reader.lastRow
+        if let fault = damage.fault ?? failure { throw fault }
+    }
+
+    func lastRow() throws(BackendError) -> Revision? {
+        let damage = BackendDamage()
+        let last = try engine.makeReader(noting: damage).lastRow
         if let fault = damage.fault { throw fault }
-        return (copies, last)
+        return last
     }
 
     func value(_ bucket: Bucket, key: [UInt8]) throws(BackendError) -> [UInt8]? {

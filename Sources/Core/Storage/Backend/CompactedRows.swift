@@ -6,6 +6,10 @@ package protocol SpillFile: AnyObject {
     func read(_ count: Int, at offset: Int) throws(BackendError) -> Bytes
 }
 
+extension BackendError {
+    static var damagedSpill: BackendError { .system(path: "a snapshot", operation: "writing", reason: "its temporary file is damaged") }
+}
+
 /// The rows that compactions have deleted and an export still needs. With them a compaction does not wait for an export, and the export needs no long
 /// read transaction, which would keep LMDB from using any page again. Background thread.
 ///
@@ -100,9 +104,7 @@ package final class CompactedRows {
         var offset = 0
         while offset < bytes.count {
             let start = offset + Self.headBytes
-            guard start <= bytes.count, Int(span.loadBigEndian32(at: start - 4)) <= bytes.count - start else {
-                throw .system(path: "a snapshot", operation: "writing", reason: "its temporary file is damaged")
-            }
+            guard start <= bytes.count, Int(span.loadBigEndian32(at: start - 4)) <= bytes.count - start else { throw .damagedSpill }
             let length = Int(span.loadBigEndian32(at: start - 4))
             let revision = Revision(
                 main: Int64(bitPattern: span.loadBigEndian64(at: offset)), sub: Int64(bitPattern: span.loadBigEndian64(at: offset + 8)))

@@ -5,7 +5,7 @@ import EtcdWire
 /// without the trailing sha256). Background thread; a compaction that runs meanwhile has to keep its rows in `compacted`.
 ///
 /// The file shows the store at the time of the first slice: the rows up to the last one at that time, and the other buckets as
-/// copied then. Commits between the slices only add later rows. Memory: the small buckets, and a page for each level of the tree.
+/// copied then. Commits between the slices only add later rows. Memory: a chunk of each bucket, and a page for each level of the tree.
 ///
 /// The first pages say where the others are. So the lengths of all rows are read first, and the file can then be sent while it is written.
 package struct BoltExport: ~Copyable {
@@ -20,14 +20,18 @@ package struct BoltExport: ~Copyable {
     package var namesRowPages = false
     /// To be set before the first slice. Nil: no compaction runs meanwhile.
     package var compacted: CompactedRows?
+    /// The file for the copies of the other buckets. To be set before the first slice. Nil: they are kept in memory.
+    package var spill: (any SpillFile)?
 
     private var pages = BoltPageWriter()
+    /// The tree of the bucket that is being written.
     private var rows = BoltTreeWriter()
     private var firstRowPage: UInt64 = 0
     private var next = Revision.least
     private var last: Revision?
     /// All buckets except `key`, until they are written.
-    private var copies: [BucketCopy] = []
+    private var copies: BucketCopies = .init(in: nil)
+    private var nextChunk: Int = 0
     /// Each bucket's value in the root bucket, by raw value; nil until it is written.
     private var roots: [[UInt8]?] = []
     private var hasStarted = false
@@ -84,6 +88,7 @@ package struct BoltExport: ~Copyable {
             hasStarted = true
             return .more
         }
+        if try addCopies() { return .more }
         if let layout {
             if last != nil, try addRows(writer, budget: budgetRows) { return .more }
             guard try finishTrees() == layout else {
@@ -98,8 +103,7 @@ package struct BoltExport: ~Copyable {
         let layout = try finishTrees()
         self.layout = layout
         pages = BoltPageWriter(output, layout, origin: origin, descent: descent, namesRowPages: namesRowPages)
-        try addCopies()
-        copies = []
+        beginPass()
         return .more
     }
 
@@ -107,31 +111,46 @@ package struct BoltExport: ~Copyable {
     private static let countedForEachWritten = 10
 
     private mutating func start(_ writer: BackendWriter) throws(BackendError) {
-        let found = try writer.copyBuckets(hasV2Keys: hasV2Keys)
-        last = found.lastRow
-        copies = found.buckets
-        if let edit {
-            for index in copies.indices {
-                edit(copies[index].bucket, &copies[index].contents)
-                copies[index].contents.sort { $0.key.lexicographicallyPrecedes($1.key) }
+        last = try writer.lastRow()
+        copies = BucketCopies(in: spill.take())
+        for bucket in Bucket.allCases where bucket != .key && (hasV2Keys || bucket != .v2) {
+            if let edit {
+                var contents: [(key: [UInt8], value: [UInt8])] = []
+                try writer.readBucket(bucket) { contents.append(($0.array, $1.array)) }
+                edit(bucket, &contents)
+                contents.sort { $0.key.lexicographicallyPrecedes($1.key) }
+                for (key, value) in contents { try copies.add(key.rawSpan, value.rawSpan) }
+            } else {
+                try writer.readBucket(bucket) { key, value throws(BackendError) in try copies.add(key, value) }
             }
+            copies.end(bucket)
         }
-        try addCopies()
+        beginPass()
     }
 
-    /// Begins with the buckets other than `key`.
-    private mutating func addCopies() throws(BackendError) {
+    /// The first pass lays the pages out, and the second writes them.
+    private mutating func beginPass() {
         rows = BoltTreeWriter()
-        next = .least
+        (next, nextChunk) = (.least, 0)
         roots = Array(repeating: nil, count: Bucket.allCases.count)
-        for copy in copies {
-            var tree = BoltTreeWriter()
-            for (key, value) in copy.contents { try tree.add(key.rawSpan, value.rawSpan, to: &pages) }
+    }
+
+    /// A pass begins with the buckets other than `key`. Returns true when some of them are left.
+    private mutating func addCopies() throws(BackendError) -> Bool {
+        var bytes = 0
+        while nextChunk < copies.chunkCount {
+            guard bytes < Self.sliceBytesMax else { return true }
+            let (byteCount, ended) = try copies.write(chunk: nextChunk, to: &rows, in: &pages)
+            (bytes, nextChunk) = (bytes + byteCount, nextChunk + 1)
+            guard let ended else { continue }
             // Without v2 keys the file has exactly etcd's buckets. Official tools and members leave an unknown one alone.
-            if copy.bucket == .v2, copy.contents.isEmpty { continue }
-            roots[Int(copy.bucket.rawValue)] = try Self.complete(&tree, in: &pages)
+            if ended != .v2 || rows.entries > 0 { roots[Int(ended.rawValue)] = try Self.complete(&rows, in: &pages) }
+            rows = BoltTreeWriter()
+            firstRowPage = pages.nextPage
         }
-        firstRowPage = pages.nextPage
+        if layout != nil { copies = BucketCopies(in: nil) }
+        // A slice that has written many copies writes no rows.
+        return bytes >= Self.sliceBytesMax / 4
     }
 
     /// Returns true when rows are left.

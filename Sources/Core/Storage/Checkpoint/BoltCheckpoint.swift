@@ -114,15 +114,17 @@ package final class BoltCheckpoint {
         if !hasOutdatedLeaves { finishedCompaction = try store.value(.meta, key: finishedKey) }
         // Below cluster version 3.6 the `.snap` file has the v2 keys. From then on, a database that is rebuilt from this file needs them here.
         let hasV2Keys: Bool = try store.hasV2KeysWithoutPlace()
-        let copies: [BucketCopy] = try store.copyBuckets(hasV2Keys: hasV2Keys).buckets
         var pages = BoltPageWriter(placingIn: file)
         var root = BoltTreeWriter()
         for bucket in Bucket.allCases where hasV2Keys || bucket != .v2 {
             var tree = BoltTreeWriter()
-            if bucket == .key { try rows.addBranches(to: &tree, in: &pages) }
-            for (key, stored) in copies.first(where: { $0.bucket == bucket })?.contents ?? [] {
-                guard let value = bucket == .meta && key == finishedKey ? finishedCompaction : stored else { continue }
-                try tree.add(key.rawSpan, value.rawSpan, to: &pages)
+            if bucket == .key {
+                try rows.addBranches(to: &tree, in: &pages)
+            } else {
+                try store.readBucket(bucket) { key, value throws(BackendError) in
+                    guard bucket == .meta, key.array == finishedKey else { return try tree.add(key, value, to: &pages) }
+                    if let finished = finishedCompaction { try tree.add(key, finished.rawSpan, to: &pages) }
+                }
             }
             let value: [UInt8] = try BoltExport.complete(&tree, in: &pages)
             try root.add(Array(bucket.name.utf8).rawSpan, value.rawSpan, isBucket: true, to: &pages)

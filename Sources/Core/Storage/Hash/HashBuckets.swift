@@ -4,8 +4,8 @@ import EtcdBase
 /// snapshot made now (§5.3). Background thread. Pending batches must be committed before the first slice, and no compaction may
 /// run meanwhile.
 ///
-/// The result shows the store at the time of the first slice: the rows up to the last one at that time, the other buckets as
-/// copied then.
+/// The result shows the store at the time of the first slice: the rows up to the last one at that time, and the other buckets as
+/// they were then.
 package struct HashBuckets: Sendable {
     private let leavesOutLogPosition: Bool
     private var phase = Phase.start
@@ -17,7 +17,7 @@ package struct HashBuckets: Sendable {
 
     private enum Phase: Sendable {
         case start
-        case rows(next: Revision, last: Revision, rest: [BucketCopy])
+        case rows(next: Revision, last: Revision, rest: CRC32C.Part)
         case done
     }
 
@@ -28,18 +28,18 @@ package struct HashBuckets: Sendable {
         precondition(budgetRows > 0)
         switch phase {
         case .start:
-            // Go members have no bucket of v2 keys.
-            let copies = try writer.copyBuckets(hasV2Keys: !leavesOutLogPosition)
-            for copy in copies.buckets where copy.bucket.rawValue < Bucket.key.rawValue { add(copy) }
+            hash = try sum(of: Bucket.allCases.filter { $0.rawValue < Bucket.key.rawValue }, writer).checksum(continuing: 0)
             hash = CRC32C.checksum(continuing: hash, Array(Bucket.key.name.utf8).rawSpan)
-            revision = copies.lastRow?.main ?? 0
-            // A snapshot file has that bucket only if there are such keys.
-            let rest = copies.buckets.filter { $0.bucket.rawValue > Bucket.key.rawValue && !($0.bucket == .v2 && $0.contents.isEmpty) }
-            phase = .rows(next: .least, last: copies.lastRow ?? .least, rest: rest)
+            let last = try writer.lastRow()
+            revision = last?.main ?? 0
+            // Go members have no bucket of v2 keys, and a snapshot file has that bucket only if there are such keys.
+            let hasV2Keys = leavesOutLogPosition ? false : try writer.scan { !$0.scan(.v2) { _, _ in false } }
+            let rest = try sum(of: Bucket.allCases.filter { $0.rawValue > Bucket.key.rawValue && (hasV2Keys || $0 != .v2) }, writer)
+            phase = .rows(next: .least, last: last ?? .least, rest: rest)
             return .more
         case .rows(let next, let last, let rest):
             guard let following = try addRows(writer, from: next, through: last, budget: budgetRows) else {
-                for copy in rest { add(copy) }
+                hash = rest.checksum(continuing: hash)
                 phase = .done
                 return .done
             }
@@ -74,12 +74,20 @@ package struct HashBuckets: Sendable {
         return following
     }
 
-    private mutating func add(_ copy: BucketCopy) {
-        hash = CRC32C.checksum(continuing: hash, Array(copy.bucket.name.utf8).rawSpan)
-        for (key, value) in copy.contents where !isLeftOut(copy.bucket, key) {
-            hash = CRC32C.checksum(continuing: CRC32C.checksum(continuing: hash, key.rawSpan), value.rawSpan)
-            entries += 1
+    /// Also counts the entries.
+    private mutating func sum(of buckets: [Bucket], _ writer: BackendWriter) throws(BackendError) -> CRC32C.Part {
+        var (sum, byteCount) = (UInt32(0), 0)
+        func add(_ bytes: RawSpan) { (sum, byteCount) = (CRC32C.checksum(continuing: sum, bytes), byteCount + bytes.byteCount) }
+        for bucket in buckets {
+            add(Array(bucket.name.utf8).rawSpan)
+            try writer.readBucket(bucket) { key, value in
+                guard bucket != .meta || !isLeftOut(bucket, key.array) else { return }
+                add(key)
+                add(value)
+                entries += 1
+            }
         }
+        return CRC32C.Part(sum: sum, byteCount: byteCount)
     }
 
     private func isLeftOut(_ bucket: Bucket, _ key: [UInt8]) -> Bool {

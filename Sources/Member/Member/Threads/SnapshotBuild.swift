@@ -44,6 +44,7 @@ final class SnapshotBuild {
         compacted = CompactedRows(in: SnapshotSpill(in: directory))
         export = BoltExport(to: pipe, hasV2Keys: hasV2Keys)
         export.compacted = compacted
+        export.spill = SnapshotSpill(in: directory)
         export.namesRowPages = !isForClients
         guard isForClients else { return }
         export.origin = DataDirectory.incarnation(inMember: Files.directory(of: directory))

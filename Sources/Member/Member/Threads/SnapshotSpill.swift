@@ -4,7 +4,7 @@ import EtcdSystem
 import Peer
 import Storage
 
-/// The file for a snapshot's `CompactedRows`. It has no name, and is made when the first rows come. Background thread.
+/// The file for a snapshot's `CompactedRows` or `BucketCopies`. It has no name, and is made when the first rows come. Background thread.
 final class SnapshotSpill: SpillFile {
     private let path: String
     private let pipe: SnapshotPipe
@@ -18,8 +18,7 @@ final class SnapshotSpill: SpillFile {
 
     func append(_ bytes: RawSpan) throws(BackendError) {
         guard space.hasRoom(for: bytes.byteCount) else {
-            throw .system(
-                path: path, operation: "writing", reason: "the disk has no room for the compacted rows that a snapshot needs; free some space")
+            throw .system(path: path, operation: "writing", reason: "the disk has no room for the rows that a snapshot needs; free some space")
         }
         try pipe.write(bytes)
     }

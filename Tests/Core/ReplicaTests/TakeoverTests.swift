@@ -55,6 +55,27 @@ import Testing
         #expect(found.version == 1 && found.modRevision > 1_000_000_000_000)
     }
 
+    @Test func `a member that lags behind a takeover keeps a watch from the new revisions`() throws {
+        let cluster = try twoSites()
+        for id in east { cluster.crash(cluster[id.rawValue]) }
+        cluster.advance(.seconds(1))
+        cluster.lets = { $0.to != MemberID(6) || $0.kind != .append }
+        let order = cluster.send(cluster[4], .siteTakeOver, Sitepb.SiteRequest.with { $0.site = "west" })
+        #expect(try cluster.wait { try cluster[4].answer(order, Sitepb.SiteResponse.self) != nil || cluster[4].failure(order) != nil })
+        let written = try #require(try cluster.call(cluster[4], .put, put("k", "1"), Etcdserverpb.PutResponse.self)?.header?.revision)
+        let ticket = cluster.send(cluster[6], .watch, watchRequest("k", from: written + 2))
+        cluster.advance(.milliseconds(500))
+        let created = try #require(try cluster[6].stream(ticket, Etcdserverpb.WatchResponse.self).first)
+        #expect(created.created && written - (created.header?.revision ?? written) > 500_000_000)
+        cluster.lets = { _ in true }
+        cluster.advance(.seconds(1))
+        for value in ["2", "3"] { _ = try cluster.call(cluster[4], .put, put("k", value), Etcdserverpb.PutResponse.self) }
+        cluster.advance(.seconds(1))
+        let responses = try cluster[6].stream(ticket, Etcdserverpb.WatchResponse.self)
+        #expect(responses.flatMap(\.events).map(\.kv?.modRevision) == [written + 2])
+        #expect(responses.allSatisfy { !$0.canceled })
+    }
+
     @Test(arguments: [true, false])
     func `the last write before one voter takes over is kept, or its holders are shut out`(survivorHasIt: Bool) throws {
         let cluster = try twoSites()

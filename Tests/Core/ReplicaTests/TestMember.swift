@@ -38,6 +38,7 @@ final class TestMember {
     /// Whether background jobs are done at once. Otherwise they wait for `doJobs`.
     var doesJobs = true
     var doesReads = true
+    var doesCommits = true
     private var reads: [ReadWork] = []
     private var jobs: [BackgroundWork] = []
     /// Changes the hashes of this member's data, so that it seems to be damaged.
@@ -252,6 +253,7 @@ final class TestMember {
     private func carryOut(_ work: BackgroundWork, now: Instant) {
         switch work {
         case .commit(let batch, _):
+            guard doesCommits else { return jobs.append(work) }
             do { try writer.commit(batch) } catch { fatal = "\(error)" }
             step(.committed(batch.id), now: now)
         case .start(let number, .exportForPeer):
@@ -294,7 +296,7 @@ final class TestMember {
 
     /// Does the jobs that waited.
     func doJobs(now: Instant) {
-        doesJobs = true
+        (doesJobs, doesCommits) = (true, true)
         let waiting = jobs
         jobs = []
         for job in waiting { carryOut(job, now: now) }

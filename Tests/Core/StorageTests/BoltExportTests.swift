@@ -169,6 +169,38 @@ import Testing
         #expect(isSame)
     }
 
+    @Test(arguments: BackendFixture.Kind.allCases)
+    func `large buckets are exported through a file, as they were at the first slice`(kind: BackendFixture.Kind) throws {
+        let fixture = try BackendFixture(kind)
+        var backend = try numbered(fixture)
+        let writer = backend.makeWriter()
+        func fill(_ backend: inout Backend, _ letter: String) throws {
+            for bucket in [Bucket.lease, .v2] {
+                for number in 0..<100 { backend.put(bucket, "key \(number)", String(repeating: letter, count: 50_000)) }
+            }
+            let batch = try backend.mustSeal()
+            try writer.commit(batch)
+            backend.committed(batch.id)
+        }
+        try fill(&backend, "a")
+        let (alone, beside) = (fixture.directory.path + "/alone", fixture.directory.path + "/beside")
+        var first = try BoltExport(to: alone)
+        while try first.step(writer) == .more {}
+        var hash = HashBuckets(leavingOutLogPosition: false)
+        while try hash.step(writer) == .more {}
+
+        let spill = Spill()
+        var export = try BoltExport(to: beside)
+        export.spill = spill
+        _ = try export.step(writer)
+        #expect(spill.bytes.count > 9_000_000)
+        try fill(&backend, "b")
+        while try export.step(writer) == .more {}
+        let isSame = readFile(beside) == readFile(alone)
+        #expect(isSame)
+        #expect(try BoltStatus(of: beside).hash == hash.hash)
+    }
+
     @Test func `a slice of a compaction keeps only some megabytes for an export`() throws {
         let fixture = try BackendFixture(.memory)
         var backend = try fixture.open()

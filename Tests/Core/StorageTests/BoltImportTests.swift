@@ -115,7 +115,7 @@ import Testing
         var job = try BoltImport(bolt, to: MemoryDisk())
         var steps = 0
         while try job.step() == .more { steps += 1 }
-        #expect(steps == 2)
+        #expect(steps == 3)
     }
 
     @Test func `files that are not an etcd database are refused`() throws {

@@ -3,6 +3,7 @@
 import concurrent.futures
 import contextlib
 import itertools
+import subprocess
 
 import grpc
 import pytest
@@ -111,3 +112,12 @@ def test_a_v2_value_that_does_not_fit(small):
     status, _, text = http(small.endpoint + "/v2/keys/report", "PUT", b"value=" + b"x" * 6_000_000)
     assert status >= 400 and "no memory for this request" in text
     assert http(small.endpoint + "/v2/keys/report", "PUT", b"value=" + b"x" * 500_000)[0] == 201
+
+
+def test_a_member_that_v2_keys_fill_is_saved_hashed_and_defragmented(small, client, tmp_path):
+    assert any(http(f"{small.endpoint}/v2/keys/{number}", "PUT", b"value=" + b"x" * 4200)[0] != 201 for number in range(20_000))
+    subprocess.run([paths.ETCDCTL, f"--endpoints={small.address}", "snapshot", "save", tmp_path / "saved.db"], check=True, capture_output=True)
+    assert (tmp_path / "saved.db").stat().st_size > 4 << 20
+    before = client.call("Hash").hash
+    client.call("Defragment")
+    assert client.call("Hash").hash == before

@@ -120,7 +120,12 @@ package struct BoltImport: ~Copyable {
 
     private static let sliceBytesMax = 16 << 20
 
-    private func isFull(_ slice: borrowing Slice) -> Bool { slice.count >= slice.budget || bytesRead - slice.startBytes >= Self.sliceBytesMax }
+    /// What a slice keeps is in memory twice, because LMDB also keeps it until the commit.
+    private static let keptBytesMax: Int = 1 << 20
+
+    private func isFull(_ slice: borrowing Slice) -> Bool {
+        slice.count >= slice.budget || bytesRead - slice.startBytes >= Self.sliceBytesMax || slice.bytes.count >= Self.keptBytesMax
+    }
 
     /// False at the end of the bucket.
     private mutating func copy(_ entry: inout BoltCursor, into slice: inout Slice, _ target: Target) throws(BackendError) -> Bool {

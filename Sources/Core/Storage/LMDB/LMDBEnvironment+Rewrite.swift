@@ -64,7 +64,7 @@ extension LMDBEnvironment {
     }
 
     /// LMDB keeps what a transaction writes in memory until it is committed.
-    private static let transactionBytesMax = 16 << 20
+    private static let transactionBytesMax = 1 << 20
 
     /// Requires that `copy` has nothing in these buckets. It is not synced.
     func copyValues(of buckets: [Bucket], to copy: LMDBEnvironment, _ report: (_ percent: Int) -> Void) throws(BackendError) {

@@ -5,6 +5,7 @@ import os
 import shutil
 import subprocess
 
+import pytest
 from chart import CHART, PARENT_VALUES
 
 from etcdtest import paths, releases
@@ -13,8 +14,6 @@ from installation import BACKUPS, QUICK, SMALL, WAIT, is_ready
 EARLIER = releases.COMMITS["earlier-deployment"]
 # Without --join-stateful-set, today's programs act as that commit's. This names an image with the real ones, if the node has it.
 EARLIER_TAG = os.environ.get("EARLIER_TAG") or "latest"
-# run.sh makes the image for this release from the folder LAST_PROGRAMS, or else from today's programs.
-LAST = releases.COMMITS["last"]
 
 
 def unpack_chart(commit: str, folder) -> None:
@@ -22,10 +21,12 @@ def unpack_chart(commit: str, folder) -> None:
     subprocess.run(["tar", "-x", "-C", folder], input=archive, check=True)
 
 
-def test_a_release_of_the_last_chart_is_upgraded_in_place(etcd, each_helm, tmp_path):
+@pytest.mark.parametrize(("release", "scheme"), [("project-etcd", "http"), ("last", "https")])
+def test_a_release_of_the_last_chart_is_upgraded_in_place(etcd, each_helm, tmp_path, release, scheme):
+    """run.sh makes the image `last` from the folder LAST_PROGRAMS, or else from today's programs."""
     def identity():
         return etcd.name, etcd.client.password, etcd.member_ids(), [etcd.volume(number) for number in range(3)]
-    unpack_chart(LAST, tmp_path)
+    unpack_chart(releases.COMMITS[release], tmp_path)
     etcd.helm("install", "etcd", tmp_path, *WAIT, values=SMALL | QUICK | BACKUPS | {"image.tag": "last"})
     etcd.connect()
     etcd.settle()
@@ -34,7 +35,7 @@ def test_a_release_of_the_last_chart_is_upgraded_in_place(etcd, each_helm, tmp_p
     etcd.connect()
     etcd.settle()
     assert {pod["spec"]["containers"][0]["image"] for pod in etcd.pods().values()} == {"etcd-swift:latest"}
-    assert identity() == earlier and etcd.peer_schemes() == ["http"] * 3
+    assert identity() == earlier and etcd.peer_schemes() == [scheme] * 3
     with etcd.client.paused():
         etcd.await_backup(etcd.client.revision)
 

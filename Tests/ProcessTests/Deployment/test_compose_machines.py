@@ -188,7 +188,7 @@ def test_a_new_cluster_starts_with_tls_and_a_password(machines, tmp_path):
 
 @only_long
 @pytest.mark.bounded(1200)
-@pytest.mark.parametrize("release", ["compose-examples", "last"])
+@pytest.mark.parametrize("release", ["compose-examples", "project-etcd", "last"])
 def test_a_cluster_keeps_its_data_when_an_earlier_release_of_the_file_is_replaced(machines, release):
     follow(machines, "name-the-members")
     for machine in machines.values():

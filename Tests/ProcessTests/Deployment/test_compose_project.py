@@ -188,7 +188,8 @@ def test_make_deletes_nothing_of_another_project_or_clone(engine, checkout, tmp_
 @only_long
 @pytest.mark.bounded(1500)
 def test_the_volumes_of_the_project_etcd_open_with_and_without_a_file(checkout, tmp_path):
-    subprocess.run(f"git -C {paths.ROOT} archive {releases.COMMITS['last']} compose compose.yaml | tar -x -C {tmp_path}", shell=True, check=True)
+    commit = releases.COMMITS["project-etcd"]
+    subprocess.run(f"git -C {paths.ROOT} archive {commit} compose compose.yaml | tar -x -C {tmp_path}", shell=True, check=True)
     checkout.do("cd .. && export ETCD_PROJECT=etcd && docker compose up --detach --wait && etcdctl put a b && docker compose down")
     assert "ETCD_PROJECT=etcd" in checkout.refused("make up")
     checkout.name_project("etcd")
@@ -201,7 +202,7 @@ def test_the_volumes_of_the_project_etcd_open_with_and_without_a_file(checkout, 
 @only_long
 @pytest.mark.bounded(1500)
 @pytest.mark.parametrize("way", ["static", "tls-dns"])
-@pytest.mark.parametrize("release", ["earlier-deployment", "last"])
+@pytest.mark.parametrize("release", ["earlier-deployment", "project-etcd"])
 def test_a_cluster_of_earlier_files_comes_up_whole(checkout, tmp_path, way, release):
     subprocess.run(f"git -C {paths.ROOT} archive {releases.COMMITS[release]} compose | tar -x -C {tmp_path}", shell=True, check=True)
     compose = f"docker compose -f compose/{way}.yml"

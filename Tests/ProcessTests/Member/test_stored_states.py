@@ -7,6 +7,7 @@ import json
 import shutil
 import subprocess
 import sys
+from unittest.mock import ANY
 
 import pytest
 
@@ -19,6 +20,7 @@ from etcdtest.stored_scenarios import FORCE, certificates, keep, wait_split_brai
 from etcdtest.waiting import until
 
 ARCHIVES = sorted((paths.ROOT / "Tests/Fixtures").glob("written-by-*/*.tar.xz"))
+BUMP = 1_000_000_000
 # test_stored_formats.py opens these.
 OF_DATA = {"stopped", "killed", "snapshot", "backup"}
 
@@ -78,6 +80,14 @@ def check_restores(folder, source, expected: dict, *flags: str) -> None:
     check({kind: found for kind, found in expected.items() if kind != "members"}, member)
     stop(member)
     shutil.rmtree(member.data)
+
+
+def after_restore(saved: dict, archive, raised_to: int) -> dict:
+    """The content of a restore that the fixture's writer has made. Later releases raise the revision and drop the history."""
+    if archive.parent.name in ("written-by-337e6d72", "written-by-4ecbcca8"):
+        return saved
+    keys = {"revision": raised_to, "compacted": raised_to, "hash": ANY, "at the compaction": saved["keys"]["now"], "events": []}
+    return saved | {"keys": saved["keys"] | keys}
 
 
 def named(folder, *names: str) -> list[Member]:
@@ -251,14 +261,16 @@ def test_a_member_that_has_rejoined_follows_and_has_kept_its_earlier_data(folder
 
 @opens("rejoined")
 @pytest.mark.parametrize("name", ["copy", "restored-copy"])
-def test_a_forced_copy_and_its_restored_snapshot_serve(folder, facts, name):
-    check_continues(facts["copy"], Member(folder, name))
+def test_a_forced_copy_and_its_restored_snapshot_serve(folder, facts, archive, name):
+    restored = after_restore(facts["copy"], archive, facts["copy"]["keys"]["revision"] + BUMP)
+    check_continues(facts["copy"] if name == "copy" else restored, Member(folder, name))
 
 
 @opens("restored")
-def test_a_restore_on_one_machine_can_be_undone(folder, facts):
+def test_a_restore_on_one_machine_can_be_undone(folder, facts, archive):
     members = named(folder, "m1", "m2")
-    check_continues(facts["saved"], *members)
+    # The second attempt has also exceeded the revision of the first.
+    check_continues(after_restore(facts["saved"], archive, facts["later"]["keys"]["revision"] + 2 * BUMP), *members)
     stop(*members)
     assert folder.admin(members, "kept").startswith(f"{facts['kept']}: m1, m2")
     folder.admin(members, "put-back", facts["kept"])
@@ -280,9 +292,9 @@ def test_an_interrupted_restore_stops_the_members_and_can_be_completed_and_undon
 
 
 @opens("restored-machine")
-def test_a_restore_of_one_machine_can_be_undone(folder, facts):
+def test_a_restore_of_one_machine_can_be_undone(folder, facts, archive):
     member, kept = Member(folder, "m1"), f"cluster-{facts['later']['members']['cluster']:x}"
-    check_continues(facts["saved"], member)
+    check_continues(after_restore(facts["saved"], archive, facts["later"]["keys"]["revision"] + BUMP), member)
     stop(member)
     assert folder.admin_of_machine(member, "kept").startswith(f"{kept}: m1")
     folder.admin_of_machine(member, "put-back", kept)
@@ -299,6 +311,21 @@ def test_a_machine_keeps_its_credentials_its_rotation_and_its_first_password(fol
         rebuilt.admin("put-back", f"cluster-{facts['cluster']}")
         assert rebuilt.value("key") == "first"
         assert unstarted.ctl(f"--user=root:{facts['password']}", "user", "list") == "root"
+
+
+@opens("rotation-before", "rotation-introduced", "rotation-half-switched", "rotation-switched", "rotation-finished")
+def test_machines_serve_in_each_stage_of_a_rotation_and_complete_it(folder, facts):
+    with Machines(folder.path, network=facts["network"]) as site:
+        machines = [site.machine(number).start() for number in (1, 2, 3)]
+        assert [machine.value("key") for machine in machines] == ["first"] * 3
+        authorities = [machine.data / "credentials/ca.pem" for machine in machines]
+        if authorities[0].read_text().count("BEGIN") == 1:
+            machines[1].admin("rotate-ca", "start")
+        both = authorities[0].read_text()
+        machines[1].admin("rotate-ca", "finish")
+        machines[0].ctl("put", "key", "rotated")
+        assert machines[1].value("key") == "rotated"
+        assert [path.read_text() for path in authorities] == [both[both.rindex("-----BEGIN"):]] * 3
 
 
 @opens("backups")

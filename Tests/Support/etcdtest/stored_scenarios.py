@@ -10,18 +10,20 @@ import pathlib
 import re
 import shutil
 import signal
+import ssl
 import subprocess
 import tempfile
 from collections.abc import Callable, Iterator
+from http.client import HTTPSConnection
 
 from .cluster import patiently
-from .machines import Machines
+from .machines import Machine, Machines
 from .metrics import scrape, values
 from .pair import http
 from .sites import SHUT_OUT
 from .stored import PASSWORDS
 from .stored_folder import Member, Process, StoredFolder, kill, start, stop
-from .waiting import until
+from .waiting import PATIENCE, until
 
 States = Iterator[tuple[str, dict]]
 CENTURY_SECONDS = 100 * 365 * 24 * 3600
@@ -288,6 +290,46 @@ def credentials(folder: StoredFolder) -> States:
     yield "credentials", facts
 
 
+def rotation(folder: StoredFolder) -> States:
+    """Three machines before a CA rotation, in each of its stages, between two stages, and after it."""
+    with Machines(folder.path, folder.programs) as site:
+        machines = site.found(3)
+        facts = {"network": site.network}
+
+        def stopped(name: str) -> States:
+            for machine in machines:
+                machine.stop(signal.SIGTERM)
+            for handed in [path for path in folder.path.iterdir() if path.is_file() and path.suffix != ".log"]:
+                handed.unlink()
+            yield f"rotation-{name}", facts
+            for machine in machines:
+                machine.start()
+            for machine in machines:
+                machine.ctl("put", "stage", name)
+
+        yield from stopped("before")
+        machines[0].admin("rotate-ca", "start")
+        yield from stopped("introduced")
+        _switch_authority(machines[0])
+        yield from stopped("half-switched")
+        for machine in machines[1:]:
+            _switch_authority(machine)
+        yield from stopped("switched")
+        machines[0].admin("rotate-ca", "finish")
+        yield from stopped("finished")
+
+
+def _switch_authority(machine: Machine) -> None:
+    """Sends a member the first of the two stages of `rotate-ca finish`, as that command does."""
+    files = machine.data / "credentials"
+    context = ssl.create_default_context(cafile=files / "ca.pem")
+    context.load_cert_chain(files / "member.pem")
+    stage = (files / "ca-keys.pem").read_bytes().replace(b"stage: introduced", b"stage: switched")
+    with contextlib.closing(HTTPSConnection(machine.address, 2380, context=context, timeout=PATIENCE)) as connection:
+        connection.request("PUT", "/machine/authorities", stage)
+        assert connection.getresponse().read() == b"changed"
+
+
 def backups(folder: StoredFolder) -> States:
     """Continuous backups in each packing, and then a backup of a cluster that has lost its data."""
     member = fill(Member(folder, "m1").start())
@@ -355,7 +397,7 @@ def certificates(member: Process) -> dict[str, str]:
 
 SCENARIOS: dict[str, Callable[[StoredFolder], States]] = {
     scenario.__name__: scenario
-    for scenario in (checkpoints, damage, wipe, readdition, images, histories, sites, restores, machines, credentials, backups, services)}
+    for scenario in (checkpoints, damage, wipe, readdition, images, histories, sites, restores, machines, credentials, rotation, backups, services)}
 
 
 def store(name: str, programs: pathlib.Path, output: pathlib.Path) -> None:

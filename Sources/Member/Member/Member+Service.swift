@@ -8,8 +8,8 @@ import MemberFlags
 extension Member {
     // MARK: Settings
 
-    /// Puts in force what can change while the member runs, and names the rest. No connection ends by it. Settings that are not valid change
-    /// nothing.
+    /// Puts in force what can change while the member runs, and names the rest. Only connections whose certificate is no longer accepted end by it.
+    /// Settings that are not valid change nothing.
     @_optimize(none)
     func readSettingsAgain() {
         service.tell(.reloading)

@@ -112,6 +112,7 @@ package final class Member {
         if pod == nil { readdition = Readdition(found, flags: flags, peers: HTTPRemotePeers(dialer: security.dialer)) }
         metrics.register(found.memberID, quotaBytes: configuration.quotaBytes, features: flags.featureGates)
         security.register(in: metrics.registry)
+        try security.watchOpenConnections(flags)
         if let settings = flags.tracing { try startTracing(settings) }
         metrics.show(.current, isForced: flags.forceNewCluster)
         let status = SharedStatus()

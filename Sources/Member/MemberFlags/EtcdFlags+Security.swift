@@ -17,7 +17,7 @@ extension EtcdFlags {
         .init("client-cert-allowed-hostname", .strings, "", "TLS for clients", "Client certificates must be valid for one of these hosts."),
         .init(
             "client-crl-file", .string, "", "TLS for clients",
-            "Certificate revocation list (PEM or DER). Clients with a revoked certificate are rejected."),
+            "Certificate revocation list (PEM or DER). Clients with a revoked certificate are rejected and disconnected."),
         .init(
             "client-cert-file", .string, "", "TLS for clients",
             "Client certificate for `etcd healthcheck`, the console and --proxy; empty means --cert-file."),
@@ -39,7 +39,7 @@ extension EtcdFlags {
         .init("peer-cert-allowed-hostname", .strings, "", "TLS between members", "Members' certificates must be valid for one of these hosts."),
         .init(
             "peer-crl-file", .string, "", "TLS between members",
-            "Certificate revocation list (PEM or DER). Members with a revoked certificate are rejected."),
+            "Certificate revocation list (PEM or DER). Members with a revoked certificate are rejected and disconnected."),
         .init(
             "peer-skip-client-san-verification", .bool, "false", "TLS between members",
             "Do not compare a connecting member's address with the hosts in its certificate."),

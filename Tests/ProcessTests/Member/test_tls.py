@@ -172,7 +172,7 @@ def test_certificate_and_authority_are_exchanged_under_an_open_connection(make, 
     open_before.call("Put", key=b"k", value=b"1")
     new_user = after.issue("user")
     own.replace(after.issue("member"))
-    before.certificate.write_bytes(after.certificate.read_bytes())
+    before.certificate.write_bytes(before.certificate.read_bytes() + after.certificate.read_bytes())
     new = after.certificate.read_bytes()
 
     def is_exchanged():
@@ -183,7 +183,7 @@ def test_certificate_and_authority_are_exchanged_under_an_open_connection(make, 
         finally:
             channel.close()
     until(is_exchanged, "the new certificate and authority are in force")
-    # The connection from before was not touched.
+    # The connection from before was not touched, because its authority is still in the file.
     assert open_before.call("Range", key=b"k").kvs[0].value == b"2"
     open_before.close()
 

@@ -20,19 +20,21 @@ package struct MemberSecurity {
 
     package init(_ flags: EtcdConfiguration, logger: Logger) throws(StartError) {
         let clientURLs = flags.listenClientURLs + flags.listenClientHTTPURLs + flags.listenMetricsURLs
+        // A mistake in the members' CA file must not end the quorum. The file of `etcd-admin init` is written by the member itself.
+        let peerRule: OpenConnections.Rule = flags.peerSecurity.hasOwnAuthority ? .revocationOrRemovedAuthority : .revocation
         do throws(TLSError) {
             let clientIdentity = try Self.identity(flags.clientSecurity, clientURLs, "client", flags, logger)
             clients = try clientIdentity.map { identity throws(TLSError) in
-                try Self.load(.server, flags.clientSecurity.listening(as: identity), "clients", logger)
+                try Self.load(.server, flags.clientSecurity.listening(as: identity), "clients", .revocationOrRemovedAuthority, logger)
             }
             let peerIdentity = try Self.identity(flags.peerSecurity, flags.listenPeerURLs, "peer", flags, logger)
             peers = try peerIdentity.map { identity throws(TLSError) in
-                try Self.load(.server, flags.peerSecurity.listening(as: identity), "members that connect", logger)
+                try Self.load(.server, flags.peerSecurity.listening(as: identity), "members that connect", peerRule, logger)
             }
             madeForClients = flags.clientSecurity.identity == nil ? clientIdentity : nil
             madeForPeers = flags.peerSecurity.identity == nil ? peerIdentity : nil
             let connecting = flags.peerSecurity.connecting(as: peerIdentity)
-            dialing = TLSCredentials(.client, connecting, purpose: "connections to members", logger: logger)
+            dialing = TLSCredentials(.client, connecting, purpose: "connections to members", closing: peerRule, logger: logger)
             if !connecting.files.isEmpty { try dialing.current() }
         } catch { throw StartError(error.description) }
         dialer = .secure(dialing, application: nil).from(
@@ -61,6 +63,12 @@ package struct MemberSecurity {
 
     package var all: [TLSCredentials] { [clients, peers, dialing].compactMap { $0 } }
 
+    /// From now on, open connections are closed when the TLS files no longer accept their certificates.
+    package func watchOpenConnections(_ flags: EtcdConfiguration) throws(StartError) {
+        guard clients != nil || peers != nil || flags.peerSecurity.revocationsFile != nil else { return }
+        do throws(SystemError) { try TLSCredentials.watch(all) } catch { throw StartError("\(error)") }
+    }
+
     /// The flags whose latest values are not in force, or not everywhere, because files cannot be used.
     package var rejectedFlags: Set<String> {
         var names: Set<String> = []
@@ -74,9 +82,9 @@ package struct MemberSecurity {
     }
 
     private static func load(
-        _ role: TLSContext.Role, _ settings: TLSSettings, _ purpose: String, _ logger: Logger
+        _ role: TLSContext.Role, _ settings: TLSSettings, _ purpose: String, _ rule: OpenConnections.Rule, _ logger: Logger
     ) throws(TLSError) -> TLSCredentials {
-        let credentials = TLSCredentials(role, settings, purpose: purpose, logger: logger)
+        let credentials = TLSCredentials(role, settings, purpose: purpose, closing: rule, logger: logger)
         try credentials.current()
         return credentials
     }

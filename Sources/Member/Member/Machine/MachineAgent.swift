@@ -157,7 +157,6 @@ package final class MachineAgent: Sendable {
             return .status(409, "another rotation, to \"\(present.newest.owner.commonName)\", has reached this member")
         }
         try credentials.store(updated)
-        if updated.stage == .settled { try TrustedAuthorities.replace(withFile: credentials.authoritiesFile) }
         for part in tls { part.reload() }
         guard updated != present else { return .body(Bytes()) }
         logger.info(

@@ -10,7 +10,7 @@ package struct TransportSecurity: Sendable, Equatable {
     package var revocationsFile: String?
     package var requiresClientCertificate = false
     /// The files are those that `etcd-admin` has made. A client then needs no certificate unless one is required, and one that it shows names
-    /// its user. See also `TLSSettings.checksOpenConnections`.
+    /// its user. See also `TLSSettings.namesOwner`.
     package var hasOwnAuthority: Bool = false
     package var allowedNames: [String] = []
     package var allowedHosts: [String] = []
@@ -53,7 +53,7 @@ package struct TransportSecurity: Sendable, Equatable {
 
     private func setRules(_ settings: inout TLSSettings) {
         settings.authoritiesFile = authoritiesFile
-        settings.checksOpenConnections = hasOwnAuthority
+        settings.namesOwner = hasOwnAuthority
         settings.allowedNames = allowedNames
         settings.allowedHosts = allowedHosts
         settings.revocationsFile = revocationsFile

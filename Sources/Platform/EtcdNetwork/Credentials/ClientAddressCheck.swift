@@ -84,8 +84,8 @@ final class ClientAddressCheck {
 }
 
 extension TLSContext {
-    package convenience init(_ role: Role, _ settings: TLSSettings) throws(TLSError) {
-        try self.init(role, settings) { address, certificate, loop, done in
+    package convenience init(_ role: Role, _ settings: TLSSettings, openConnections: OpenConnections? = nil) throws(TLSError) {
+        try self.init(role, settings, openConnections: openConnections) { address, certificate, loop, done in
             let check = ClientAddressCheck(address, certificate)
             check.begin(on: loop, then: done)
             return check

@@ -6,7 +6,7 @@ import Synchronization
 ///
 /// Looks at the files at most once a second, when a connection begins or a metric is read, and loads them again when one has changed: a
 /// new certificate, key, authority or revocation list is in force without a restart. Files that cannot be used leave the old contents in
-/// force. Open connections are not touched.
+/// force. With a `closingRule`, `watch` also closes the open connections that the new files no longer accept.
 package final class TLSCredentials: Sendable {
     private struct State {
         var settings: TLSSettings
@@ -20,6 +20,8 @@ package final class TLSCredentials: Sendable {
         var renewalCheckedAt = Instant(nanoseconds: .min)
         /// Why what the files hold now is not in force.
         var fault: TLSError?
+        /// From this time on, the trusted authorities count as completely written.
+        var authoritiesSettleAt: Instant = .distantFuture
     }
 
     private let role: TLSContext.Role
@@ -27,6 +29,11 @@ package final class TLSCredentials: Sendable {
     private let purpose: String
     private let logger: Logger
     private let state: Mutex<State>
+    /// Nil: open connections are never checked again.
+    private let closingRule: OpenConnections.Rule?
+    private let openConnections: OpenConnections = .init()
+    /// A CA file that is being written can end between two blocks, and then looks complete. Only time tells it from a file without that CA.
+    private static let settlingTime: Interval = .seconds(5)
     private static let pause = Interval.seconds(1)
     /// Between two attempts to renew a self-signed certificate.
     private static let retryPause = Interval.seconds(60)
@@ -35,8 +42,10 @@ package final class TLSCredentials: Sendable {
     private static let warningDays = 14.0
 
     /// Reads no file yet.
-    package init(_ role: TLSContext.Role, _ settings: TLSSettings, purpose: String, logger: Logger) {
+    package init(_ role: TLSContext.Role, _ settings: TLSSettings, purpose: String, closing closingRule: OpenConnections.Rule? = nil, logger: Logger)
+    {
         self.role = role
+        self.closingRule = closingRule
         state = Mutex(State(settings: settings))
         self.purpose = purpose
         self.logger = logger
@@ -48,33 +57,38 @@ package final class TLSCredentials: Sendable {
         try state.withLock { state throws(TLSError) in
             if let context = state.context, now < state.checkedAt + TLSCredentials.pause { return context }
             state.checkedAt = now
-            renewIfDue(&state, now: now)
-            // Taken before reading: a change in between is seen the next time.
-            let stamps = state.settings.files.map { Files.stamp($0) }
-            let isChanged = stamps != state.stamps
-            // Rejected files are tried again without a change: the reason may lie elsewhere, such as in a missing passphrase. Not at each
-            // look, since every passphrase costs the derivation of a key.
-            let pause = state.fault == nil ? TLSCredentials.lifetime : Interval.seconds(5)
-            if let context = state.context, !isChanged, now < state.triedAt + pause { return context }
-            let isAsked = state.triedAt == Instant(nanoseconds: .min)
-            state.stamps = stamps
-            state.triedAt = now
-            do throws(TLSError) {
-                let made = try TLSContext(role, state.settings)
-                log(made, state.settings.files, isFirst: state.context == nil, isChanged: isChanged || state.fault != nil)
-                state.context = made
-                state.fault = nil
-                return made
-            } catch {
-                guard let context = state.context else { throw error }
-                let isNews = isChanged || isAsked || state.fault?.description != error.description
-                state.fault = error
-                guard isNews else { return context }
-                logger.error(
-                    "changed TLS files cannot be used; keeping the previously loaded files",
-                    ["purpose": .string(purpose), "error": .string(error.description)])
-                return context
-            }
+            return try loadIfChanged(&state, now: now)
+        }
+    }
+
+    private func loadIfChanged(_ state: inout State, now: Instant) throws(TLSError) -> TLSContext {
+        renewIfDue(&state, now: now)
+        // Taken before reading: a change in between is seen the next time.
+        let stamps = state.settings.files.map { Files.stamp($0) }
+        let isChanged = stamps != state.stamps
+        // Rejected files are tried again without a change: the reason may lie elsewhere, such as in a missing passphrase. Not at each
+        // look, since every passphrase costs the derivation of a key.
+        let pause = state.fault == nil ? TLSCredentials.lifetime : Interval.seconds(5)
+        if let context = state.context, !isChanged, now < state.triedAt + pause { return context }
+        let isAsked = state.triedAt == Instant(nanoseconds: .min)
+        state.stamps = stamps
+        state.triedAt = now
+        do throws(TLSError) {
+            let made = try TLSContext(role, state.settings, openConnections: closingRule == nil ? nil : openConnections)
+            log(made, state.settings.files, isFirst: state.context == nil, isChanged: isChanged || state.fault != nil)
+            if state.context?.hasSameAuthorities(as: made) != true { state.authoritiesSettleAt = now + TLSCredentials.settlingTime }
+            state.context = made
+            state.fault = nil
+            return made
+        } catch {
+            guard let context = state.context else { throw error }
+            let isNews = isChanged || isAsked || state.fault?.description != error.description
+            state.fault = error
+            guard isNews else { return context }
+            logger.error(
+                "changed TLS files cannot be used; keeping the previously loaded files",
+                ["purpose": .string(purpose), "error": .string(error.description)])
+            return context
         }
     }
 
@@ -119,8 +133,39 @@ package final class TLSCredentials: Sendable {
         _ = try? current()
     }
 
-    /// Looks at the files now.
-    package func reload() { use(state.withLock { $0.settings }) }
+    /// For files that this process has written itself, which are complete: puts them in force now, also for open connections.
+    package func reload() {
+        use(state.withLock { $0.settings })
+        state.withLock { $0.authoritiesSettleAt = Instant(nanoseconds: .min) }
+        reviewOpenConnections(now: Clock.now)
+    }
+
+    /// Starts a thread that reviews the open connections of `all` once a second, until the process ends.
+    package static func watch(_ all: [TLSCredentials]) throws(SystemError) {
+        try Thread.start(name: "certificates") {
+            let waker = Waker()
+            while true {
+                waker.park(until: Clock.now.nextWholeSecond)
+                for credentials in all where !credentials.openConnections.isEmpty { credentials.reviewOpenConnections(now: Clock.now) }
+            }
+        }.detach()
+    }
+
+    /// A revocation applies immediately, because no part of a list revokes more than the whole list. A missing CA applies once its file is complete.
+    func reviewOpenConnections(now: Instant) {
+        guard let closingRule else { return }
+        let (context, isComplete): (TLSContext?, Bool) = state.withLock { state in
+            // `checkedAt` stays as it is, so that this look does not delay the next one of a new connection.
+            let context = try? loadIfChanged(&state, now: now)
+            return (context, state.fault == nil && context?.hasCutOffAuthorities == false && now >= state.authoritiesSettleAt)
+        }
+        guard let context else { return }
+        for (reason, count) in openConnections.review(with: context, isComplete ? closingRule : .revocation) {
+            logger.warn(
+                "closed connections whose certificate is no longer accepted",
+                ["purpose": .string(purpose), "connections": .int(count), "reason": .string(reason)])
+        }
+    }
 
     /// There is an own certificate.
     package var hasIdentity: Bool { state.withLock { $0.settings.identity != nil } }

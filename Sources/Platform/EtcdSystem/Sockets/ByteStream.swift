@@ -33,7 +33,12 @@ package struct ByteStream: ~Copyable {
 
     package var hasLayer: Bool { layer != nil }
 
-    deinit { if descriptor >= 0 { ByteStream.release(descriptor, registration, loop) } }
+    deinit {
+        if descriptor >= 0 {
+            layer?.abandon()
+            ByteStream.release(descriptor, registration, loop)
+        }
+    }
 
     // MARK: Events
 
@@ -105,7 +110,7 @@ package struct ByteStream: ~Copyable {
     /// The user that the other side has proved to be by its certificate; empty when it has not, or when certificates name no users.
     package var userName: String { layer?.userName ?? "" }
 
-    /// Nil unless the other side has shown a certificate, and the connection keeps it (`TLSSettings.checksOpenConnections`).
+    /// Nil unless the other side has shown a certificate, and the connection keeps it (`TLSSettings.namesOwner`).
     package var certificateOwner: CertificateOwner? { (layer as? TLSLayer)?.certificateOwner }
 
     /// Ends both directions. Harmless when done before.
@@ -153,10 +158,13 @@ package protocol ByteStreamLayer: AnyObject {
     func started(_ callAgain: @escaping () -> Void)
     /// Says goodbye as far as the socket takes it at once. The descriptor is closed after it.
     func close()
+    /// The descriptor is about to be closed without `close`.
+    func abandon()
 }
 
 extension ByteStreamLayer {
     package var userName: String { "" }
     package var isSecure: Bool { true }
     package func started(_ callAgain: @escaping () -> Void) {}
+    package func abandon() {}
 }

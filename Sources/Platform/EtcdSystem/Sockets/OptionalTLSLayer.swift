@@ -51,4 +51,6 @@ package final class OptionalTLSLayer: ByteStreamLayer {
         callAgain = {}
         tls?.close()
     }
+
+    package func abandon() { tls?.abandon() }
 }

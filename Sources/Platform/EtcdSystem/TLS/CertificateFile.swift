@@ -18,6 +18,9 @@ package struct CertificateFile {
 
     var blocks: [PEMSection] { PEMSection.all(in: contents.span.array) }
 
+    /// Whether the file ends inside a block, as it does while it is being written.
+    var isCutOff: Bool { PEMSection.isCutOff(contents.span.array) }
+
     /// At least one, in the file's order. Other blocks, such as a key, are left out.
     package func certificates() throws(TLSError) -> [OpenSSLObject] {
         var found: [OpenSSLObject] = []

@@ -35,6 +35,16 @@ package struct PEMSection {
         return blocks
     }
 
+    /// Whether the file ends between the first byte of a block and the last byte of that block's END line.
+    static func isCutOff(_ file: [UInt8]) -> Bool {
+        let lines = file.split(whereSeparator: { $0 == UInt8(ascii: "\n") || $0 == UInt8(ascii: "\r") })
+        guard var last = lines.last(where: { $0.first == UInt8(ascii: "-") }) else { return false }
+        while let byte = last.last, isBlank(byte) { last = last.dropLast() }
+        if last.starts(with: "-----END ".utf8) { return label(of: last, after: "-----END ") == nil }
+        return last.starts(with: "-----BEGIN ".utf8)
+            || last.endIndex == file.endIndex && ["-----BEGIN ", "-----END "].contains { $0.utf8.starts(with: last) }
+    }
+
     /// Without its headers.
     package var text: String {
         let lines: [String] = stride(from: 0, to: contents.count, by: 48).map { start in

@@ -21,8 +21,11 @@ package final class TLSContext: @unchecked Sendable {
     private let trusted: CertificatePool
     private let revocations: [OpenSSLObject]
     private let memberRule: MemberCertificateRule?
-    /// `TrustedAuthorities.version` before the files were read.
-    let trustVersion: Int = TrustedAuthorities.version
+    /// Where its connections are added once they have a verified certificate. Nil: they are never checked again.
+    let openConnections: OpenConnections?
+    let createdAt: Instant = Clock.now
+    /// The CA file ends inside a block, so it may be half written.
+    package let hasCutOffAuthorities: Bool
     /// When the own certificate expires; nil without one. By the monotonic clock.
     package let expiry: Instant?
     /// The subject of the own certificate.
@@ -31,7 +34,9 @@ package final class TLSContext: @unchecked Sendable {
     /// Of all certificates that the other side sends, as in Go.
     private static let chainBytesMax = 256 << 10
 
-    package init(_ role: Role, _ settings: TLSSettings, addressCheck: @escaping AddressCheck) throws(TLSError) {
+    package init(_ role: Role, _ settings: TLSSettings, openConnections: OpenConnections? = nil, addressCheck: @escaping AddressCheck)
+        throws(TLSError)
+    {
         OpenSSL.start()
         let method = unsafe role == .server ? TLS_server_method() : TLS_client_method()
         guard let owner = unsafe OpenSSLObject(SSL_CTX_new(method), { unsafe SSL_CTX_free($0) }) else {
@@ -41,6 +46,7 @@ package final class TLSContext: @unchecked Sendable {
         beginAddressCheck = addressCheck
         self.settings = settings
         self.owner = owner
+        self.openConnections = openConnections
         let context = unsafe owner.pointer
         unsafe TLSContext.setBehaviour(context)
         try unsafe TLSContext.setProtocols(context, settings)
@@ -52,7 +58,10 @@ package final class TLSContext: @unchecked Sendable {
         }
         expiry = certificate.map { Clock.now + .seconds($0.secondsLeft) }
         subject = certificate?.subject.text ?? ""
-        let authorities: [Certificate] = settings.verifiesPeer ? try unsafe TLSContext.authorities(settings, context, role) : []
+        var authoritiesFile: CertificateFile?
+        if settings.verifiesPeer, let path = settings.authoritiesFile { authoritiesFile = try CertificateFile(path, texts: settings.texts) }
+        hasCutOffAuthorities = authoritiesFile?.isCutOff ?? false
+        let authorities: [Certificate] = settings.verifiesPeer ? try unsafe TLSContext.authorities(in: authoritiesFile, context, role) : []
         trusted = CertificatePool(authorities)
         memberRule = try TLSContext.memberRule(settings, role, authorities)
         if settings.verifiesPeer {
@@ -135,11 +144,11 @@ package final class TLSContext: @unchecked Sendable {
         return leaf
     }
 
-    private static func authorities(_ settings: TLSSettings, _ context: OpaquePointer, _ role: Role) throws(TLSError) -> [Certificate] {
-        guard let path = settings.authoritiesFile else {
+    private static func authorities(in file: CertificateFile?, _ context: OpaquePointer, _ role: Role) throws(TLSError) -> [Certificate] {
+        guard let file else {
             return SystemAuthorities.load { name in unsafe getenv(name).map { unsafe String(cString: $0) } }
         }
-        let authorities = try CertificateFile(path, texts: settings.texts).authorities()
+        let authorities = try file.authorities()
         // Clients with several certificates choose one by these names.
         for authority in authorities.compactMap(\.decoded) where role == .server { unsafe _ = SSL_CTX_add_client_CA(context, authority.pointer) }
         ERR_clear_error()
@@ -160,8 +169,8 @@ package final class TLSContext: @unchecked Sendable {
     private static var now: CertificateTime { CertificateTime(seconds: Clock.wallNanoseconds / 1_000_000_000) }
 
     /// Throws why the other side is not accepted. `sent` is OpenSSL's list of its certificates, its own first. A client passes the
-    /// `host` that it connects to. Returns the other side's own certificate.
-    func verify(sent: OpaquePointer, host: String) throws(CertificateFault) -> Certificate {
+    /// `host` that it connects to. Returns the certificates in the same order.
+    func verify(sent: OpaquePointer, host: String) throws(CertificateFault) -> [Certificate] {
         var chain: [Certificate] = []
         do throws(CertificateFault) {
             for position in 0..<(unsafe copenssl_certificate_count(sent)) {
@@ -171,13 +180,30 @@ package final class TLSContext: @unchecked Sendable {
             try ChainSearch.verify(chain, for: role == .client ? .server : .client, trusted: trusted, now: Self.now)
             if role == .client, !leaf.isValid(for: host) { throw CertificateFault(TLSFailure.text(hostIsNot: host, leaf), kind: .wrongHost) }
         } catch { throw CertificateFault("failed to verify certificate: x509: \(error)", kind: error.kind) }
-        if let serial = unsafe revokedSerial(in: sent) { throw CertificateFault("certificate serial \(serial) revoked", kind: .revoked) }
+        if let serial = revokedSerial(in: chain.compactMap(\.decoded)) {
+            throw CertificateFault("certificate serial \(serial) revoked", kind: .revoked)
+        }
         if let reason = refusal(of: chain[0]) { throw CertificateFault(role == .server ? "client " + reason : reason) }
         if let reason = memberRule?.refusal(of: chain, now: Self.now) {
             throw CertificateFault("client certificate authentication failed: " + reason)
         }
-        return chain[0]
+        return chain
     }
+
+    /// Why a connection that an earlier context has accepted with these certificates is to be closed. Nil if it stays open.
+    func objection(toOpenConnection sent: [OpenSSLObject], _ rule: OpenConnections.Rule) -> CertificateFault? {
+        guard settings.verifiesPeer else { return nil }
+        if let serial = revokedSerial(in: sent) { return CertificateFault("certificate serial \(serial) revoked", kind: .revoked) }
+        guard rule == .revocationOrRemovedAuthority else { return nil }
+        defer { withExtendedLifetime(sent) {} }
+        do throws(CertificateFault) {
+            let chain = try sent.map { object throws(CertificateFault) in try unsafe Certificate(object.pointer) }
+            try ChainSearch.verify(chain, for: role == .client ? .server : .client, trusted: trusted, now: nil)
+            return nil
+        } catch { return error }
+    }
+
+    package func hasSameAuthorities(as other: TLSContext) -> Bool { trusted.hasSameCertificates(as: other.trusted) }
 
     /// Why the other side's certificate is not accepted, although its chain is valid; nil when it is.
     private func refusal(of certificate: Certificate) -> String? {
@@ -193,10 +219,10 @@ package final class TLSContext: @unchecked Sendable {
 
     /// The first serial number, in hexadecimal, that is revoked among the certificates that the other side has sent. As in etcd the
     /// list's issuer does not matter.
-    private func revokedSerial(in sent: OpaquePointer?) -> String? {
-        guard !revocations.isEmpty, let sent = unsafe sent else { return nil }
-        for position in 0..<(unsafe copenssl_certificate_count(sent)) {
-            let serial = unsafe X509_get0_serialNumber(copenssl_certificate(sent, position))
+    private func revokedSerial(in sent: [OpenSSLObject]) -> String? {
+        defer { withExtendedLifetime(sent) {} }
+        for certificate in sent {
+            let serial = unsafe X509_get0_serialNumber(certificate.pointer)
             for list in revocations {
                 var entry: OpaquePointer?
                 // As in etcd every entry counts, whatever its reason.

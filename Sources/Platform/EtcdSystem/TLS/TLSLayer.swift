@@ -36,12 +36,13 @@ package final class TLSLayer: ByteStreamLayer {
     package private(set) var failure: String?
     /// Why the other side's certificate was refused.
     private var refusal: String?
-    /// The other side's own certificate, from when `judge` has accepted it to the end of the handshake.
-    private var accepted: Certificate?
+    /// The other side's certificates, its own first, from when `judge` has accepted them to the end of the handshake.
+    private var accepted: [Certificate] = []
     private var peerName = ""
-    /// With `TLSSettings.checksOpenConnections`: the other side's certificate.
+    /// With `TLSSettings.namesOwner`: the other side's certificate.
     private var kept: Certificate?
-    private var trustVersion: Int = 0
+    /// Set while the descriptor is among them.
+    private var openConnections: OpenConnections?
     private var callAgain: () -> Void = {}
     /// Is kept until the end, because it must not be released while it calls.
     private var addressCheck: AnyObject?
@@ -174,6 +175,7 @@ package final class TLSLayer: ByteStreamLayer {
     /// Says that nothing follows, unless the connection is broken already.
     package func close() {
         callAgain = {}
+        abandon()
         guard case .open = state else { return }
         state = .ended
         ERR_clear_error()
@@ -181,31 +183,22 @@ package final class TLSLayer: ByteStreamLayer {
         ERR_clear_error()
     }
 
+    package func abandon() { openConnections.take()?.remove(descriptor) }
+
     // MARK: Handshake
 
     /// Whether bytes can pass. Takes the handshake as far as it gets.
     private func isOpen() -> Bool {
         socket.allowReads()
         switch state {
-        case .open: return kept == nil || isStillTrusted()
-        case .handshaking: return shakeHands() && (kept == nil || isStillTrusted())
+        case .open: return true
+        case .handshaking: return shakeHands()
         case .checkingAddress:
             // No event is waited for now, so that this call means that the connection is broken.
             end("EOF")
             return false
         case .ended: return false
         }
-    }
-
-    private func isStillTrusted() -> Bool {
-        let version: Int = TrustedAuthorities.version
-        guard version != trustVersion, let kept else { return true }
-        trustVersion = version
-        if TrustedAuthorities.haveSigned(kept) { return true }
-        end("tls: the CA of the other side's certificate is no longer trusted")
-        // A writer would not notice the end.
-        _ = shutdown(descriptor, Int32(SHUT_RDWR))
-        return false
     }
 
     private func shakeHands() -> Bool {
@@ -251,13 +244,20 @@ package final class TLSLayer: ByteStreamLayer {
         if context.settings.admitsAnonymous, unsafe SSL_get0_peer_certificate(session) == nil { return true }
         // A resumed session brings the certificate of the first handshake, judged by the same rules. Only time has passed.
         let isResumed = unsafe SSL_session_reused(session) == 1
-        if isResumed, let found = unsafe SSL_get0_peer_certificate(session) { accepted = try? unsafe Certificate(found) }
-        guard let certificate = accepted.take(), !isResumed || certificate.secondsLeft > 0 else {
+        var chain = exchange(&accepted, with: [])
+        if isResumed, let found = unsafe SSL_get0_peer_certificate(session), let own = try? unsafe Certificate(found) { chain = [own] }
+        guard let certificate = chain.first, !isResumed || certificate.secondsLeft > 0 else {
             end(isResumed ? "tls: the certificate has expired since the session began" : "tls: the certificate was not verified")
             return false
         }
         peerName = certificate.commonName
-        if context.settings.checksOpenConnections { (kept, trustVersion) = (certificate, context.trustVersion) }
+        if context.settings.namesOwner { kept = certificate }
+        openConnections = context.openConnections
+        let intermediates = isResumed ? unsafe TicketChain.intermediates(ofResumed: session) : []
+        if let fault = openConnections?.add(descriptor, chain: chain.compactMap(\.decoded) + intermediates, acceptedBy: context) {
+            end("tls: \(fault)")
+            return false
+        }
         guard context.settings.checksClientAddress else { return true }
         guard let address = Socket.peerAddress(descriptor) else {
             // A connection that was reset has no address any more. What it has sent must not be read without the comparison.
@@ -312,6 +312,7 @@ package final class TLSLayer: ByteStreamLayer {
             refusal = "tls: \(error)"
             return error.code
         }
+        if context.role == .server { unsafe TicketChain.store(accepted.dropFirst(), in: session) }
         return X509_V_OK
     }
 

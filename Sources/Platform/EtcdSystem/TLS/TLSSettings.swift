@@ -43,8 +43,8 @@ package struct TLSSettings: Sendable, Equatable {
     package var namesUsers = false
     /// A server that `verifiesPeer`: a client may also come without any certificate.
     package var admitsAnonymous: Bool = false
-    /// A connection keeps the other side's certificate, and ends when `TrustedAuthorities` no longer has its CA.
-    package var checksOpenConnections: Bool = false
+    /// A connection tells whose certificate the other side has shown (`ByteStream.certificateOwner`).
+    package var namesOwner: Bool = false
 
     /// For TLS 1.2, by their names in the RFCs, the best first; empty: the secure ones. The ciphers of TLS 1.3 are fixed.
     package var cipherSuites: [String] = []

@@ -13,6 +13,8 @@ struct CertificatePool {
 
     func contains(_ certificate: Certificate) -> Bool { encodings.contains(certificate.encoded) }
 
+    func hasSameCertificates(as other: CertificatePool) -> Bool { encodings == other.encodings }
+
     /// All that have the name of its issuer. Those with the right key identifier come first, and those with a wrong one last.
     func possibleIssuers(of certificate: Certificate) -> [Certificate] {
         let wanted = certificate.extensions.issuerKeyID

@@ -19,7 +19,8 @@ struct ChainSearch {
     private let trusted: CertificatePool
     private let intermediates: CertificatePool
     private let purpose: Purpose
-    private let now: CertificateTime
+    /// Nil: validity periods are ignored.
+    private let now: CertificateTime?
     private var attempts = 0
     private var comparisons = 0
     /// What is wrong with the first chain whose signatures are right.
@@ -28,7 +29,7 @@ struct ChainSearch {
     private var hint: String?
 
     /// `sent` begins with the certificate in question. The order of the others does not matter, nor do those that are not needed.
-    static func verify(_ sent: [Certificate], for purpose: Purpose, trusted: CertificatePool, now: CertificateTime) throws(CertificateFault) {
+    static func verify(_ sent: [Certificate], for purpose: Purpose, trusted: CertificatePool, now: CertificateTime?) throws(CertificateFault) {
         let leaf = sent[0]
         if let large = sent.first(where: \.keyKind.isTooLarge) {
             throw CertificateFault("RSA key larger than \(PublicKeyKind.rsaBits.upperBound) bits", of: large)
@@ -44,7 +45,7 @@ struct ChainSearch {
         throw search.fault ?? CertificateFault("certificate signed by unknown authority (\(subject); \(cause))", kind: .unknownAuthority)
     }
 
-    private init(trusted: CertificatePool, intermediates: CertificatePool, purpose: Purpose, now: CertificateTime) {
+    private init(trusted: CertificatePool, intermediates: CertificatePool, purpose: Purpose, now: CertificateTime?) {
         self.trusted = trusted
         self.intermediates = intermediates
         self.purpose = purpose
@@ -90,8 +91,8 @@ struct ChainSearch {
     /// What holds for each certificate of a chain, the trusted one included.
     private func check(_ certificate: Certificate, above chain: [Certificate]) throws(CertificateFault) {
         if let id = certificate.extensions.unhandled { throw CertificateFault("unhandled critical extension \(id)", of: certificate) }
-        let isEarly = now.seconds < certificate.notBefore.seconds
-        if isEarly || now.seconds > certificate.notAfter.seconds {
+        if let now, now.seconds < certificate.notBefore.seconds || now.seconds > certificate.notAfter.seconds {
+            let isEarly = now.seconds < certificate.notBefore.seconds
             let bound = isEarly ? "before \(certificate.notBefore)" : "after \(certificate.notAfter)"
             throw CertificateFault("certificate has expired or is not yet valid: current time \(now) is \(bound)", of: certificate, kind: .expired)
         }

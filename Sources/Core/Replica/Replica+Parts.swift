@@ -65,6 +65,7 @@ extension Replica {
         tickSites(into: &effects)
         weighDisputes(into: &effects)
         askForRaisedRevision(into: &effects)
+        reportOlderPeers(into: &effects)
         tickEarlyRequests()
         fences.age(now: now, requestTimeout: configuration.requestTimeout)
         compactByItself()

@@ -94,6 +94,7 @@ package struct Replica: ~Copyable {
     /// Peers of other histories, and those that say that this member must not go on.
     var history: HistoryWatch
     var raisedRevision: RaisedRevisionCheck = .init()
+    var olderPeers: OlderPeerTracking = .init()
     /// Takeovers, the calls about sites, and the leader's standby.
     var sites: SiteTracking
     /// What the driver was last told about the cluster.

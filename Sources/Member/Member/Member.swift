@@ -101,6 +101,7 @@ package final class Member {
         var configuration = try ReplicaConfiguration(starting: flags, logger: logger)
         configuration.commitNewsWait = flags.sharesTurns ? ReplicaAlarm.commitNewsWait : .zero
         configuration.readers = ReplicaDriver.readerCount
+        configuration.refusesOlderPeers = !flags.allowsOlderPeers
         let probe = StartProbe(
             listeners: peerListeners, clientListeners: listeners + httpListeners + (pod?.livenessServer == nil ? metricsListeners : []),
             dialer: security.dialer, limits: PeerLimits(flags, connections: connections.peers), logger: logger)
@@ -116,6 +117,7 @@ package final class Member {
         if let settings = flags.tracing { try startTracing(settings) }
         metrics.show(.current, isForced: flags.forceNewCluster)
         let status = SharedStatus()
+        registerOlderPeers(status)
         var console = ConsoleSettings(member: flags)
         if console != nil { ownConsole = MemberConsole(flags, listeners, httpListeners, found.clusterID, status, metrics, on: loop) }
         console?.cluster = ownConsole?.desk
@@ -141,6 +143,14 @@ package final class Member {
             console?.announce(flags.listenClientURLs, listeners, to: logger)
         } else {
             console?.announce(flags.listenClientHTTPURLs, httpListeners, to: logger)
+        }
+    }
+
+    /// `etcdctl doctor` reads this.
+    private func registerOlderPeers(_ status: SharedStatus) {
+        let help = "1 for each upstream member that checks fewer permissions, while authentication is enabled and a user lacks the role root."
+        metrics.registry.collected("etcd_swift_older_peers", help: help, .gauge) { lines in
+            for peer in status.value.olderPeers { lines.add(MetricsRegistry.text([("Remote", peer.id.hex), ("version", "\(peer.release)")]), 1.0) }
         }
     }
 

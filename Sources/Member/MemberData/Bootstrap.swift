@@ -51,7 +51,12 @@ package struct Bootstrap<Peers: RemotePeers> {
     }
 
     package func run(now: Instant) throws(StartError) -> Bootstrapped {
-        do throws(StartError) { return try open(now: now) } catch { throw RecoveryAdvice(flags: flags).completing(error) }
+        var start = self
+        if let database = upstreamDatabase() {
+            try refuseImportBesideOlderPeers(of: database)
+            start.replicaConfiguration.isFirstImport = true
+        }
+        do throws(StartError) { return try start.open(now: now) } catch { throw RecoveryAdvice(flags: flags).completing(error) }
     }
 
     private func open(now: Instant) throws(StartError) -> Bootstrapped {

@@ -14,6 +14,7 @@ extension EtcdConfiguration {
         let length = flags.uint("min-password-length")
         guard length <= 72 else { throw UsageError("\(flags.describe("min-password-length")): no password can have more than 72 bytes") }
         minPasswordLength = Int(length)
+        allowsOlderPeers = flags.bool("unsafe-allow-older-peers")
         auditLog = flags.text("audit-log").isEmpty ? nil : flags.text("audit-log")
         auditLogRules = try RollingFileRules(
             json: flags.text("audit-log-rotation-config-json"), origin: flags.describe("audit-log-rotation-config-json"))

@@ -105,6 +105,8 @@ package struct EtcdConfiguration: Sendable {
     /// 0: all.
     package var maxWALs: UInt64 = 5
     package var unsafeNoFsync = false
+    /// `--unsafe-allow-older-peers`
+    package var allowsOlderPeers: Bool = false
 
     /// Bytes; nil: no quota.
     package var backendQuota: Int64? = 2 << 30

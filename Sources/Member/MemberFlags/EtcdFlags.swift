@@ -157,6 +157,10 @@ package enum EtcdFlags {
 
     private static let unsafeFeatures: [FlagDefinition] = [
         .init("force-new-cluster", .bool, "false", "Unsafe", "Create a new one-member cluster from this member's data. Set it for one start only."),
+        .init(
+            "unsafe-allow-older-peers", .bool, "false", "Unsafe",
+            "Start beside upstream members before 3.4.44, 3.5.30 or 3.6.11 although a user lacks the role root. Their data can diverge. Only in "
+                + "etcd-swift."),
         .init("unsafe-no-fsync", .bool, "false", "Unsafe", "Do not sync writes to disk. A crash of the machine loses data."),
     ]
 }

@@ -49,6 +49,7 @@ package struct Diagnosis {
         checkWatchers()
         checkClocks()
         checkVersions()
+        checkOlderPeers()
         checkMemoryLimits()
         checkQuotas()
         checkAwaitedVoter()

@@ -93,6 +93,10 @@ package struct Finding {
         /// The members report different versions, or etcd-swift members were built from different commits.
         /// - Severity: warning
         case mixedVersions = "mixed-versions"
+        /// Authentication is enabled, a user lacks the role root, and an upstream member runs a release before 3.4.44, 3.5.30 or 3.6.11 beside an
+        /// etcd-swift member. See docs/reference/upgrades-details.md#older-upstream-members.
+        /// - Severity: warning
+        case olderPeers = "older-peers"
         /// A member's memory limit is more than a tenth below the highest limit in the cluster. Only etcd-swift members report their limit. See
         /// docs/reference/resources.md#memory.
         /// - Severity: warning

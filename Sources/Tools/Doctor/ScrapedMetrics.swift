@@ -46,6 +46,7 @@ package struct ScrapedMetrics {
         case memoryLimit = "etcd_swift_memory_limit_bytes"
         case build = "etcd_swift_build_info"
         case awaitedMembers = "etcd_swift_restore_awaited"
+        case olderPeers = "etcd_swift_older_peers"
         case awaitsPromotion = "etcd_swift_awaits_promotion"
         case waitsWithoutData = "etcd_swift_waits_without_data"
         case processManager = "etcd_swift_process_manager"

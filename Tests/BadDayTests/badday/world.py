@@ -83,6 +83,8 @@ class World:
             machine.flags += [f"--spare-after={SPARE_AFTER_SECONDS if shape.eager_spare else 36000}s"]
             machine.flags += ["--enable-ui", f"--environment-file={self.directory}/settings"]
             machine.flags += ["--learner-serves-clients"] * shape.spare_serves + ["--max-cluster-version=3.5"] * shape.official
+            # A member may join after `ChangeUser` has added a user without the role root.
+            machine.flags += ["--unsafe-allow-older-peers"] * (shape.official and shape.logins)
         if shape.sites:
             machine.site = "east" if number < 3 else "west"
             # Otherwise each member of the standby waits five seconds to be added.

@@ -91,6 +91,9 @@ package struct AuthStore: Sendable {
     /// There is no role, and no user except `root`.
     package var hasOnlyRoot: Bool { roles.count == 0 && users.names.allSatisfy { $0 == Self.rootName } }
 
+    /// Authentication is enabled, and a user lacks the role `root`.
+    package var limitsSomeUser: Bool { isEnabled && users.indices.contains { !users[$0].isAdmin } }
+
     /// About the memory of the users and roles. It takes time in proportion to their number and to the permissions.
     package func rowBytes() -> Int {
         var bytes: Int = 0

@@ -1,5 +1,6 @@
 import EtcdBase
 import EtcdWire
+import Membership
 
 /// What one side of a dial has seen of the other. The transport reports it as it is, and `HistoryRule` says what it means.
 package struct Encounter: Sendable, Equatable {
@@ -24,6 +25,8 @@ package struct Encounter: Sendable, Equatable {
     package var address: String?
     /// The answer comes from another cluster, which a restore has put in the place of the caller's. No other fact of the two can be compared.
     package var isWithSuccessor: Bool = false
+    /// The release that an upstream member reports in its answer. No rule about histories uses it.
+    package var upstreamRelease: Version?
 
     package init(with peer: MemberHistory, target: MemberID, expected: UInt64? = nil, answer: Answer?) {
         self.peer = peer

@@ -76,7 +76,7 @@ extension Replica {
     /// lost with its leader.
     mutating func announce() {
         guard !leadership.isAnnounced, raft.leader != .zero, leadership.nextAnnouncement <= now,
-            state.membership[configuration.memberID] != nil, state.applied >= state.consistentIndex
+            state.membership[configuration.memberID] != nil, state.applied >= state.consistentIndex, isClearedOfOlderPeers()
         else { return }
         leadership.nextAnnouncement = now + configuration.electionTimeout.scaled(by: 2)
         // Only the newer form has a place for these two settings.

@@ -88,6 +88,7 @@ extension Replica {
         current.downgradeTarget = state.membership.downgradeTarget
         current.alarms = state.alarms.isEmpty ? [] : state.alarms.all()
         current.members = published.members
+        current.olderPeers = olderPeers.reported
         current.removedMembers = published.status.removedMembers
         if state.membership.removed.count != current.removedMembers.count { current.removedMembers = state.membership.removed.ordered() }
         current.isLearner = state.isLearner

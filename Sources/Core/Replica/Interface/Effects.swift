@@ -164,6 +164,8 @@ package struct ReplicaStatus: Sendable, Equatable {
     package var downgradeTarget: Version?
     package var alarms: [Alarms.Alarm] = []
     package var members: [MemberRecord] = []
+    /// Empty unless the cluster's users make them a risk.
+    package var olderPeers: [OlderPeer] = []
     /// Whether reads and writes can be served: a leader is known and the member has caught up once.
     package var isReady = false
 

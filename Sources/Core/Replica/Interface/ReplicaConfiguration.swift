@@ -17,6 +17,10 @@ package struct ReplicaConfiguration: Sendable {
     package var origin: Origin?
     /// The database was a Go member's until this start.
     package var takesOverFromEtcd: Bool = false
+    /// Upstream etcd was the last to run on this data directory.
+    package var isFirstImport: Bool = false
+    /// The member does not begin to serve beside an `OlderPeer` (without `--unsafe-allow-older-peers`).
+    package var refusesOlderPeers: Bool = false
     /// As at the start. `RollbackTracking` knows the present state.
     package var bbolt: BboltState = .off
     /// The release whose behaviour and formats we implement.

@@ -59,7 +59,7 @@ extension Replica {
     }
 
     /// A member with data asks its peers before it serves, because the cluster may have been recovered while it was down.
-    private var isAskingPeers: Bool {
+    var isAskingPeers: Bool {
         if raisedRevision.isAsking { return true }
         guard configuration.directory != nil, uptime < configuration.listeningTime, !isBlank else { return false }
         return !history.hasAskedPeers(historyFacts, now: now)
@@ -75,7 +75,7 @@ extension Replica {
     }
 
     /// The cluster knows a member's client URLs once that member has proposed them.
-    private var hasRunBefore: Bool { state.membership[configuration.memberID]?.clientURLs.isEmpty == false }
+    var hasRunBefore: Bool { state.membership[configuration.memberID]?.clientURLs.isEmpty == false }
 
     /// `etcd-admin restore` has run on this machine, and the cluster has not had a quorum since.
     package var awaitsRestoredPeers: Bool {

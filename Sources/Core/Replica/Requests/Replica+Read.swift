@@ -125,6 +125,7 @@ extension Replica {
         for barrier in due {
             let isReached = barrier.isReached(by: applied)
             if raisedRevision.isOpen { judgeRaisedRevision(at: barrier.context, isReached: isReached, into: &effects) }
+            if olderPeers.firstService == .awaitsBarrier(barrier.context) { judgeOlderPeers(isBarrierReached: isReached, into: &effects) }
             for read in barrier.reads {
                 if isReached {
                     serve(read, askedAt: barrier.deadline - configuration.requestTimeout, into: &effects)

@@ -56,6 +56,7 @@ extension Replica {
 
     mutating func meet(_ encounter: Encounter, into effects: inout Effects) {
         guard !sites.isFencedForGood else { return }
+        noteRelease(in: encounter)
         if encounter.answer == .accepted {
             abandonedLocks.notePeer(encounter.target, isUpstream: encounter.peer.program == .upstream)
             checkRaisedRevision(of: encounter, into: &effects)

@@ -59,6 +59,7 @@ extension PeerTransport {
         let answer: Encounter.Answer = isAccepted ? .accepted : PeerHeaders.refusal(in: response, text: text)
         var encounter = Encounter(with: peer, target: id, expected: expected, answer: answer)
         encounter.address = link.urlsInOrder.first?.text
+        if peer.program == .upstream { encounter.upstreamRelease = response.header("x-server-version").flatMap { Version($0) } }
         if !isAccepted { askIfNeeded(encounter, at: link.urlsInOrder) }
         encounter.peer = withDetails(peer)
         if identity.history.view == .unknown { link.uncheckedEncounters.asCaller = encounter }

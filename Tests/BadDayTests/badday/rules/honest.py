@@ -17,7 +17,7 @@ from ..world import World
 from .serving import side_by_side
 
 # Findings that are true of this world, or of a busy machine.
-ACCEPTED = "open-cluster,open-peer-port,mixed-versions,slow-disk,slow-link"
+ACCEPTED = "open-cluster,open-peer-port,mixed-versions,older-peers,slow-disk,slow-link"
 REFUSALS = ("etcdserver: no leader", "etcdserver: request timed out")
 COUNT_ATTEMPTS = 25
 

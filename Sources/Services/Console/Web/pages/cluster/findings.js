@@ -46,6 +46,7 @@ const FINDINGS = {
   "slow-watchers": ["Watches are falling behind", seeWatches],
   "clock-skew": ["A clock is wrong"],
   "mixed-versions": ["The members run different versions"],
+  "older-peers": ["An upstream member checks fewer permissions"],
   "unequal-memory": ["The members have different memory limits"],
   "unequal-quotas": ["The members have different quotas"],
   "rollback-at-risk": ["A rollback to upstream etcd is at risk"],

@@ -24,7 +24,7 @@ package enum MetadProgram {
                     Flags may have one dash, as in metad. Each flag is also a key of the --config file; flags take precedence.
                     """,
                 examples: """
-                    etcd-metad --backend etcd --nodes http://10.0.0.1:2379 --listen :8080
+                    etcd-metad --backend etcd --nodes http://10.0.0.1:2379 --prefix /metad --listen :8080
                     curl -X PUT http://127.0.0.1:9611/v1/mapping -d '{"10.0.0.7":{"node":"/nodes/7"}}'
                     curl http://10.0.0.5:8080/self
                     """, flags: MetadSettings.flags, subcommands: [version]

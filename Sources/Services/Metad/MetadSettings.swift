@@ -20,7 +20,7 @@ struct MetadSettings {
     static let flags: [CommandFlag] = [
         CommandFlag("backend", nil, .string, "local", "where the metadata is kept: etcd (or etcdv3), or local for memory; --nodes implies etcd"),
         CommandFlag("nodes", nil, .strings, "http://127.0.0.1:2379", "members of the etcd cluster; may be repeated"),
-        CommandFlag("prefix", nil, .string, "", "key prefix under which the metadata is stored"),
+        CommandFlag("prefix", nil, .string, "", "key prefix under which the metadata is stored; required with the backend etcd"),
         CommandFlag("group", nil, .string, "default", "instances of one group share their mappings and rules"),
         CommandFlag("listen", nil, .string, ":80", "where clients read their metadata"),
         CommandFlag("listen_manage", nil, .string, "127.0.0.1:9611", "where the manage API, health and metrics are served; it has no login"),
@@ -64,6 +64,13 @@ struct MetadSettings {
         (logLevel, pidFile) = (known, source.flags.text("pid_file"))
         try readProxies(source)
         try readBackend(source)
+        // A replacement of the metadata deletes every other key under the prefix.
+        guard cluster == nil || !prefix.names.isEmpty || source.flags.text("prefix") == "/" else {
+            throw source.mistake(
+                "prefix",
+                "the backend etcd needs a key prefix that no other application uses, such as --prefix /metad. To use the whole key space, as "
+                    + "earlier releases did without a prefix, give --prefix /")
+        }
         if source.flags.bool("pprof") { warnings.append("--pprof has no effect: this is not a Go program") }
     }
 

@@ -23,7 +23,7 @@ KILLS = int(os.environ.get("KILLS", "10"))
 ONE = "127.0.0.11"
 MAPPING, RULE = f"/_metad/mapping/default/{ONE}".encode(), f"/_metad/rule/default/{ONE}".encode()
 KINDS = ["ours", "3.5.16"]
-# Without a prefix one mirror follows all keys, and with one there are three.
+# With the prefix / (here "") one mirror follows all keys, and with another there are three.
 prefixes = pytest.mark.parametrize("prefix", ["", "/app"])
 
 
@@ -35,7 +35,7 @@ def etcd(request, clusters):
 @pytest.fixture
 def instances():
     with contextlib.ExitStack() as stack:
-        yield lambda *nodes, prefix="", flags=(): stack.enter_context(Metad(*nodes, flags=["--prefix", prefix, *flags]))
+        yield lambda *nodes, prefix="", flags=(): stack.enter_context(Metad(*nodes, flags=["--prefix", prefix or "/", *flags]))
 
 
 @pytest.fixture
@@ -326,7 +326,7 @@ def test_after_kills_and_compactions_it_equals_the_server(clusters, instances, k
 
 @pytest.mark.parametrize("source", ["flag", "file"])
 def test_nodes_without_a_backend_store_the_metadata_in_the_cluster(member, client, tmp_path, source):
-    (tmp_path / "metad.yaml").write_text(f"nodes: [{member.endpoint}]\n")
-    with Metad(flags=["--nodes", member.address] if source == "flag" else ["--config", str(tmp_path / "metad.yaml")]) as metad:
+    (tmp_path / "metad.yaml").write_text(f"nodes: [{member.endpoint}]\nprefix: /\n")
+    with Metad(flags=["--nodes", member.address, "--prefix=/"] if source == "flag" else ["--config", str(tmp_path / "metad.yaml")]) as metad:
         metad.loaded().write("PUT", "/v1/data", {"zone": "north"})
     assert [pair.value for pair in client.call("Range", key=b"/zone").kvs] == [b"north"]

@@ -34,7 +34,7 @@ def listed(process, what: str) -> list[str]:
     (paths.ETCDCTL, "--endpoints {member} --user=root --password={password} lock job", "job/"),
     (paths.BACKUP, "--endpoints {member} --listen-urls http://{own} --to backups --user root --password {password}", "made a verified backup"),
     (paths.DISCOVERY, "--endpoints {member} --listen-urls http://{own} --user root --password {password}", "serving"),
-    (paths.METAD, "-nodes http://{member} -listen {own} -listen_manage {other} -basic_auth -username root -password {password}", "serv"),
+    (paths.METAD, "-nodes {member} -prefix / -listen {own} -listen_manage {other} -basic_auth -username root -password {password}", "serv"),
     (paths.OURS, "grpc-proxy start --endpoints {member} --listen-addr {own}", "ready to serve"),
 ])
 def test_a_running_program_shows_masks(guarded, tmp_path, program, words, sign):

@@ -56,7 +56,7 @@ class Metad(Server):
     ready_text = "serving metadata"
 
     def __init__(self, *nodes: str, flags=(), **options):
-        backend = ["--backend", "etcdv3", *(word for node in nodes for word in ("--nodes", node))] if nodes else []
+        backend = ["--backend", "etcdv3", "--prefix", "/", *(word for node in nodes for word in ("--nodes", node))] if nodes else []
         super().__init__(paths.METAD, label="metad", flags=[*backend, *flags], security=False, **options)
         self.listen = self.address
 

@@ -20,6 +20,7 @@ from etcdtest.dns import Names
 from etcdtest.pair import SEED
 from etcdtest.rpc import Client
 from etcdtest.server import Server
+from etcdtest.yaml_texts import LOOKALIKES, PLAIN
 from template_generator import DOCUMENT, KEYS, Generator
 
 ALL_KEYS = KEYS | {b"/secret": b"hunter2["}
@@ -203,6 +204,14 @@ def test_yaml_reads_back_as_the_same_value(confd):
     values = [DOCUMENT, strings, {text: [[text]] for text in strings}, *strings]
     results = confd.render([f"{{{{toYaml (fromJson `{json.dumps(value)}`)}}}}" for value in values])
     assert [yaml.safe_load(result) for result in results] == values
+
+
+def test_yaml_quotes_only_what_a_reader_could_take_for_another_type(confd):
+    [result] = confd.render([f"{{{{toYaml (fromJson `{json.dumps({text: [text] for text in LOOKALIKES + PLAIN})}`)}}}}"])
+    assert yaml.safe_load(result) == {text: [text] for text in LOOKALIKES + PLAIN}
+    quoted = {token.value for token in yaml.scan(result) if isinstance(token, yaml.ScalarToken) and not token.plain}
+    plain = {token.value for token in yaml.scan(result) if isinstance(token, yaml.ScalarToken) and token.plain}
+    assert (quoted, plain) == (set(LOOKALIKES), set(PLAIN))
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root gives a program a DNS server of its own")

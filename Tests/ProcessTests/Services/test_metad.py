@@ -13,6 +13,7 @@ from etcdtest import paths
 from etcdtest.metad import JSON, YAML, Metad
 from etcdtest.server import Server
 from etcdtest.waiting import PATIENCE, throughout, until
+from etcdtest.yaml_texts import LOOKALIKES
 
 ONE, TWO, STRANGER = "127.0.0.11", "127.0.0.12", "127.0.0.99"
 NODES = {"nodes": {"1": {"name": "one", "ip": "10.0.0.1"}, "2": {"name": "two", "ip": "10.0.0.2"}}, "secret": "s"}
@@ -76,6 +77,12 @@ def test_the_deepest_rule_counts_and_a_name_comes_before_the_wildcard(metad):
     assert metad.get(ONE, "/self/node/name").value == "one"
     metad.write("PUT", f"/v1/mapping/{ONE}/star", "/nodes/*")
     assert metad.get(ONE, "/nodes/2").status == 404
+
+
+def test_yaml_quotes_what_any_reader_could_take_for_another_type(local):
+    names = set(LOOKALIKES) - {"."}
+    local.write("POST", "/v1/data/nodes/1", {text: text for text in names})
+    assert set(local.get(ONE, "/self/node", accept=YAML).body.decode().splitlines()) == {f'"{text}": "{text}"' for text in names}
 
 
 def test_the_three_formats_are_those_of_the_original(local):
@@ -289,6 +296,9 @@ def test_the_file_of_the_original_works_and_flags_come_first(member, client, tmp
     (["--backend", "redis"], "", '--backend is "redis": use etcd'),
     (["--trusted_proxies", "10.0.0.0/33"], "", "10.0.0.0/33"),
     (["--backend", "etcd", "--nodes", "http://user:hunter2@127.0.0.1:1"], "", "use basic_auth"),
+    (["--nodes", "127.0.0.1:1"], "", "give --prefix /"),
+    (["--nodes", "127.0.0.1:1", "--prefix", "//"], "", '--prefix is "//"'),
+    ([], "nodes: [127.0.0.1:1]\nprefix: ''", 'line 2: prefix is ""'),
     ([], "password: hunter2\nwait_timeout: 0s", "line 2: wait_timeout"),
     ([], "password: [hunter2]", "line 1: password needs a plain value"),
     ([], "password: 'hunter2", "line 1"),

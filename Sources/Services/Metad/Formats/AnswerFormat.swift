@@ -86,7 +86,7 @@ enum AnswerFormat: Hashable {
         case .text: Self.writeText(value, into: &out)
         case .json, .indentedJSON: value.write(json: &out, isLikeGo: true, depth: self == .json ? nil : 0)
         // The items of a list are records, whose fields have an order of their own.
-        case .yaml: out.append(YAMLWriter.text(of: value.sorted(insideLists: false)))
+        case .yaml: out.append(YAMLWriter.text(of: value.sorted(insideLists: false), isOnlyForGo: false))
         }
         out.append(end)
         return Bytes(out.freeze())

@@ -41,9 +41,11 @@ extension EtcdConfiguration {
     /// A comment in a value would select another directory, name or address. A member that already has its data there keeps starting.
     /// Logins are exempt, because a password may contain anything.
     private func refuseComments(_ flags: FlagSettings) throws(UsageError) {
-        for (name, refusal) in flags.flagsWithComments where !name.hasSuffix("password") && !name.hasSuffix("user") {
-            let proofOfUse: String = ["data-dir", "wal-dir"].contains(name) ? flags.text(name) : dataDirectory + "/member"
-            if Files.stamp(proofOfUse) == nil { throw UsageError(refusal) }
+        for (name, refusal) in flags.flagsWithComments where !["password", "user", "-dir"].contains(where: name.hasSuffix) {
+            if Files.stamp(dataDirectory + "/member") == nil { throw UsageError(refusal) }
+        }
+        for (name, path) in [(flags.text("data-dir").isEmpty ? "name" : "data-dir", dataDirectory), ("wal-dir", walDirectory ?? "")] {
+            if case .environment(let variable) = flags.setting(name).origin { try Variables.checkDirectory(path, namedBy: variable) }
         }
     }
 

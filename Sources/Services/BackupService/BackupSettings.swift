@@ -72,6 +72,8 @@ struct BackupSettings: Sendable {
         for flag in known {
             guard let value = environment.first(where: { $0.name == variable(flag.name) })?.value else { continue }
             if isEmptyUnset, value.isEmpty { continue }
+            let isDirectory = flag.name == "work-dir" || flag.name == "to" && !value.hasPrefix("s3://")
+            if isDirectory, !given.isSet(flag.name) { try Variables.checkDirectory(value, namedBy: variable(flag.name)) }
             if let fault = flags.supply(flag.name, value) { throw UsageError("\(variable(flag.name)) is \"\(value)\": \(fault)", status: 2) }
         }
         return flags

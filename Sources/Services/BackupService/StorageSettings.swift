@@ -70,6 +70,7 @@ struct StorageSettings: Sendable {
         let temporary: String = environment.first { $0.name == "TMPDIR" && !$0.value.isEmpty }?.value ?? "/tmp"
         let wanted: String = flags.text("work-dir").isEmpty && isFolder ? text : flags.text("work-dir")
         let isTemporary: Bool = wanted.isEmpty || isEncrypted && isFolder && PathText.isInside(wanted, text)
+        if isTemporary { try Variables.checkDirectory(temporary, namedBy: "TMPDIR") }
         workDirectory = isTemporary ? temporary : wanted
         guard !isEncrypted || !isFolder || !PathText.isInside(workDirectory, text) else {
             throw BackupSettings.mistake("to", text, "it would hold plain copies in \(temporary); give a --work-dir outside of it")

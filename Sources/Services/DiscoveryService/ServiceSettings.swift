@@ -71,6 +71,7 @@ struct ServiceSettings: Sendable {
             throw Self.mistake("cert-file", certificate, "it would have no effect without TLS; write https in --listen-urls, or remove it")
         }
         dataDirectory = flags.text("data-dir")
+        if !given.isSet("data-dir") { try Variables.checkDirectory(dataDirectory, namedBy: Self.variable("data-dir")) }
         tokenLifetime = flags.duration("token-ttl")
         guard tokenLifetime >= .seconds(60) else {
             throw Self.mistake("token-ttl", flags.text("token-ttl"), "members need at least a minute to start")

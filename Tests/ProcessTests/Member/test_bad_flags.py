@@ -126,6 +126,7 @@ def test_a_socket_file_in_use_is_not_removed(member, tmp_path):
 
 @pytest.mark.parametrize("name, value", [
     ("DATA_DIR", "data  # note"), ("DATA_DIR", '"data" # note'), ("WAL_DIR", "log\t# fast"), ("NAME", "m1 # first"),
+    ("DATA_DIR", "data/# note"), ("WAL_DIR", "log# fast"), ("NAME", "m1# first"),
     ("INITIAL_CLUSTER_TOKEN", "a # b"), ("LOG_OUTPUTS", "stderr # or a file"), ("ADVERTISE_CLIENT_URLS", "http://127.0.0.1:1 # here")])
 @pytest.mark.parametrize("reader", ["member", "systemd"])
 def test_a_comment_after_a_value_is_refused(tmp_path, name, value, reader):
@@ -138,6 +139,18 @@ def test_a_comment_after_a_value_is_refused(tmp_path, name, value, reader):
     assert [path.name for path in tmp_path.iterdir()] == ["settings"]
 
 
+@pytest.mark.parametrize("words, variable", [
+    ([paths.DISCOVERY, "--listen-urls=http://127.0.0.1:0"], "DISCOVERY_DATA_DIR"),
+    ([paths.CONFD, "--backend=env", "--onetime"], "CONFD_CONFDIR"),
+    ([paths.BACKUP, "list"], "ETCD_BACKUP_TO"),
+    ([paths.BACKUP, "list", "--to=."], "ETCD_BACKUP_WORK_DIR"),
+    ([paths.OURS.with_name("etcd-admin"), "init", "m1", "127.0.0.1"], "ETCD_DATA_DIR")])
+def test_the_other_programs_refuse_a_comment_in_a_directory(tmp_path, words, variable):
+    done = subprocess.run(words, env={variable: f"{tmp_path}/# note"}, cwd=tmp_path, capture_output=True, text=True, timeout=PATIENCE)
+    assert done.returncode != 0 and variable in done.stderr and "create the directory" in done.stderr
+    assert not list(tmp_path.iterdir())
+
+
 @pytest.mark.parametrize("name", ["JOIN_USER", "ROOT_PASSWORD"])
 def test_a_password_may_have_a_number_sign(stopped, name):
     stopped.environment = {f"ETCD_{name}": "root:secret #1"}
@@ -145,11 +158,10 @@ def test_a_password_may_have_a_number_sign(stopped, name):
 
 
 @pytest.mark.parametrize("is_quoted", [False, True])
-def test_a_data_directory_may_have_a_number_sign_if_it_is_quoted_or_exists(tmp_path, is_quoted):
+def test_a_data_directory_may_have_a_number_sign_if_it_exists(tmp_path, is_quoted):
     data = tmp_path / "data # one"
     (tmp_path / "settings").write_text(f'ETCD_DATA_DIR="{data}"' if is_quoted else f"ETCD_DATA_DIR={data}")
-    if not is_quoted:
-        data.mkdir()
+    data.mkdir()
     with Server(paths.OURS, flags=["--environment-file", str(tmp_path / "settings")]) as server:
         server.data = data
         server.start()

@@ -16,6 +16,7 @@ package struct MemberEnvironment {
         let usesUnit: Bool = variables["ETCD_DATA_DIR"] == nil && Files.stamp(Self.unitFile) != nil
         file = variables["ETCD_ENVIRONMENT_FILE"] ?? (usesUnit ? Self.unitFile : nil)
         if let file { try variables.take(file: file) }
+        if let dataDirectory { try Variables.checkDirectory(dataDirectory, namedBy: "ETCD_DATA_DIR") }
     }
 }
 

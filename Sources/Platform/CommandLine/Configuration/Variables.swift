@@ -1,5 +1,6 @@
 import EtcdBase
 import EtcdSystem
+import TextFormats
 
 /// Environment variables, by name. As for etcd's flags, an empty one has no value.
 package struct Variables {
@@ -17,6 +18,15 @@ package struct Variables {
     package subscript(name: String) -> String? {
         get { values[name].flatMap { $0.isEmpty ? nil : $0 } }
         set { values[name] = newValue }
+    }
+
+    /// Refuses a directory from the environment that contains `#` and does not exist. systemd passes `DIR="/data/"  # note` as `/data/# note`,
+    /// so a program would start without its data.
+    package static func checkDirectory(_ path: String, namedBy variable: String) throws(UsageError) {
+        guard path.utf8.contains(UInt8(ascii: "#")), (try? Files.kind(path)) != .directory else { return }
+        throw UsageError(
+            "\(variable) selects the directory \(GoText.quote(path)), which does not exist. If the text from # on is a comment, put it on a line "
+                + "of its own. If it belongs to the name, create the directory first", status: 2)
     }
 
     /// The value for which a variable such as `NAME_FILE` stands: the file without the line ends at its end.

@@ -36,6 +36,17 @@ def test_a_resource_sees_whole_path_components_without_its_prefix(confd, keys):
 
 
 @ours_only
+def test_the_umask_applies_only_to_a_new_file_without_a_mode(confd):
+    new, old = (confd.resource(name, "text", keys=["/"]) for name in ("new", "old"))
+    explicit = confd.resource("explicit", "text", keys=["/"], mode="0644")
+    old.touch()
+    old.chmod(0o664)
+    confd.prefix = ["sh", "-c", 'umask 027; exec "$@"', "sh"]
+    confd.once()
+    assert [stat.S_IMODE(file.stat().st_mode) for file in (new, old, explicit)] == [0o640, 0o664, 0o644]
+
+
+@ours_only
 @pytest.mark.parametrize("form", [
     "-onetime -backend etcdv3 -node NODE", "--onetime=true --backend=etcdv3 -node=http://NODE -basic-auth=false",
     "-onetime -backend etcd -node http://NODE", "-onetime true -node NODE -log-level warning -app-id x",

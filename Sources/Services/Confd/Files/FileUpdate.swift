@@ -31,7 +31,7 @@ struct FileUpdate: Sendable {
         let (uid, gid) = try resource.ownership.resolved()
         let destination = try Self.attempt { () throws(FileError) in try DestinationFile(resource, settings) }
         try checkPlace(destination)
-        let wanted = DestinationFile.Attributes(mode: resource.mode ?? destination.attributes?.mode ?? 0o644, uid: uid, gid: gid)
+        let wanted = DestinationFile.Attributes(mode: resource.mode ?? destination.attributes?.mode ?? settings.newFileMode, uid: uid, gid: gid)
         if settings.keepsStageFile { try Self.attempt { () throws(FileError) in try StageFile(contents, wanted, for: destination).keep() } }
         try resource.format?.check(contents)
         return try Self.attempt { () throws(FileError) in try compare(contents, wanted, with: destination) }

@@ -21,6 +21,8 @@ struct ConfdSettings: Sendable {
     let followsOriginal: Bool
     let backend: BackendSettings
     let directory: String
+    /// The permissions of a new file whose resource has no mode.
+    let newFileMode: UInt32
     let prefix: String
     /// Nil: as the original whose form the settings have.
     let prefixRule: PrefixRule?
@@ -94,6 +96,12 @@ struct ConfdSettings: Sendable {
         mode = try Self.mode(values)
         backend = try BackendSettings(values, isFork: isFork, followsOriginal: followsOriginal, peers: variables["ETCDCTL_PEERS"])
         directory = values.nonEmpty("confdir") ?? "."
+        let directoryVariable = ConfdFlags.variable("confdir")
+        if values.origin("confdir") == directoryVariable { try Variables.checkDirectory(directory, namedBy: directoryVariable) }
+        // The umask can be read only by setting it. No other thread runs yet.
+        let mask = umask(0)
+        umask(mask)
+        newFileMode = 0o644 & ~mask
         prefix = values.text("prefix")
         prefixRule = try values.choice("prefix-rule", ["": nil, "replace": .replace, "join": .join])
         keyringFile = values.nonEmpty("secret-keyring")

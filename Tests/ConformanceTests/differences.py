@@ -79,7 +79,7 @@ DIFFERENCES = {
     "ids in JSON with --hex": Expected("etcdctl has texts in `member` commands alone, and jq rounds its numbers (etcd #9975)", int, str),
     "a defragmentation that takes more than a second": Expected(
         "ours shows progress on standard error", None, r"Defragmenting etcd member\[.*\]: \d+s so far.*\n"),
-    "the deletion of a range": Expected("ours warns and waits, as 3.6 does", None, r"Warning: Keys between .* will be deleted\. .*\n"),
+    "the deletion of a range": Expected("etcdctl deletes a range if a key has a space and no quotes", 0, (128, "add --range")),
     "an unknown name of an enumeration in JSON": Expected(
         "etcd takes the default value, so that a mistyped not_equal compares for equality", 200, (400, 3)),
     "a transaction that ends early": Expected(

@@ -71,10 +71,6 @@ def with_masked_variables(text):
     return re.sub(expected.reference, expected.ours, text)
 
 
-def without_range_warning(text):
-    return re.sub(DIFFERENCES["the deletion of a range"].ours, "", text)
-
-
 S = Step
 ALL = ("simple", "json", "fields", "protobuf", "table")
 
@@ -101,7 +97,7 @@ STORIES = {
               S("get q --prefix --hex")],
     "del": [*[S(f"put d{n} x") for n in range(1, 9)], S("del d1"), *[S(f"del d{n + 2} -w {w}") for n, w in enumerate(("json", "fields", "protobuf"))],
             S("del nosuch"), S("del nosuch -w json"), S("del d5 --prev-kv"), S("del d6 --prev-kv -w json"), S("del d7 --prev-kv -w fields"), S("del d --prefix"),
-            S("put q1 1"), S("put q2 2"), S("put q3 3"), S("del q1 q3", change=without_range_warning),
+            S("put q1 1"), S("put q2 2"), S("put q3 3"), S("del q1"),
             S("del q --from-key"), S("put a b"), S("del a -w table"), S("get a")],
     "del refused": [S("del"), S("del b c d"), S("del x --prefix --from-key"), S("del a b --prefix"), S("del", "")],
     "txn": [S("put foo bar5"),
@@ -177,6 +173,7 @@ def test_a_command_s_output_and_status_are_the_official_ones(both, name, tmp_pat
 REFUSED = {
     "an argument too many": [S("put a b c"), S("defrag 10.0.0.2:2379"), S("defrag --cluster false")],
     "an unknown word behind a group of commands": [S("lease bogus"), S("lease bogus 12"), S("user bogus"), S("role bogus"), S("auth bogus")],
+    "the deletion of a range": [S("del q1 q3"), S("txn", stdin="\ndel q1 q3\n\n\n")],
     "an unknown help topic": [S("help bogus")],
     "text that a transaction would drop": [
         S("txn", stdin="\nput k two words\n\n\n"), S("txn", stdin='val("k") = "a" "b"\n\n\n\n'), S("txn", stdin="\n\n\nput k v\n\n")],

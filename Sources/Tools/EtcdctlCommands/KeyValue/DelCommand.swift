@@ -1,8 +1,8 @@
 import CommandLine
-import EtcdBase
 import EtcdClientCore
-import EtcdSystem
+import EtcdHTTP
 import EtcdWire
+import Exports
 import KeyTools
 import TextFormats
 
@@ -12,7 +12,7 @@ enum DelCommand {
             "del [options] <key> [range_end]", "Delete a key or a range of keys",
             text: """
                 Prints how many keys were deleted. With range_end, deletes all keys from <key> up to, but not including, range_end.
-                Unless --range is given, it first warns and waits 2 seconds.
+                That needs --range, or a confirmation at a terminal.
                 Deleted values can be read at an earlier revision until the next compaction.
                 """,
             examples: """
@@ -21,8 +21,9 @@ enum DelCommand {
                 """, flags: flags
         ) { invocation throws(ExitError) in
             let context = CommandContext(invocation)
-            let request = try parse(invocation)
+            let request = try parse(invocation, mayAsk: StandardStreams.isTerminal(0))
             let client = try context.client()
+            if request.needsConfirmation { try confirm(request.range, client) }
             let response = try attempt { () throws(ClientError) in try client.delete(request.range, previous: request.previous) }
             try context.output.print(response.message) { $0.add(response.message) }
         }.takingBytes
@@ -32,51 +33,45 @@ enum DelCommand {
         .bool("prefix", "all keys that begin with <key>"),
         .bool("prev-kv", "also print what was deleted"),
         .bool("from-key", "<key> and all keys after it"),
-        .bool("range", "confirms that range_end is intended, which avoids the warning and the delay"),
+        .bool("range", "delete the keys from <key> up to range_end without asking"),
     ]
 
     struct Request {
         let range: RawKeyRange
         let previous: Bool
+        let needsConfirmation: Bool
     }
 
-    static func parse(_ invocation: Invocation) throws(ExitError) -> Request {
+    /// A space in an unquoted key makes a range of it. Unless `mayAsk` is true, a range therefore needs `--range`.
+    static func parse(_ invocation: Invocation, mayAsk: Bool) throws(ExitError) -> Request {
         let arguments = invocation.arguments
         guard (1...2).contains(arguments.count) else {
             throw .arguments("del command needs one argument as key and an optional argument as range_end")
         }
         try RawKeyRange.checkFlags(invocation)
-        let request: Request = Request(range: try RawKeyRange(invocation), previous: invocation.bool("prev-kv"))
-        if arguments.count == 2, !invocation.bool("range") { try confirmRange(from: arguments[0], to: arguments[1]) }
-        return request
+        let range = try RawKeyRange(invocation)
+        // An empty range end selects the key alone.
+        let needsConfirmation = arguments.count == 2 && !arguments[1].isEmpty && !invocation.bool("range")
+        guard mayAsk || !needsConfirmation else {
+            throw .arguments(
+                "del has two arguments, so it would delete all keys \(bounds(of: range)). To delete that range, add --range. "
+                    + "To delete one key that contains a space, put it in quotes. Nothing was deleted.")
+        }
+        return Request(range: range, previous: invocation.bool("prev-kv"), needsConfirmation: needsConfirmation)
     }
 
-    /// A stray space makes a range of one key. The warning and the delay are those of etcd 3.6.
-    private static func confirmRange(from key: String, to end: String) throws(ExitError) {
-        let range: String = "between \(GoText.quote(ByteText.bytes(key))) and \(GoText.quote(ByteText.bytes(end)))"
-        if let mistake = mistake(in: end, "second", beside: key) ?? mistake(in: key, "first", beside: end) {
-            throw .arguments("this would delete all keys \(range), but \(mistake). To delete that range, add --range. Nothing was deleted.")
+    private static func confirm(_ range: RawKeyRange, _ client: BlockingClient) throws(ExitError) {
+        var options = GetOptions()
+        options.countOnly = true
+        let amount = try attempt { () throws(ClientError) -> String in
+            do throws(ClientError) { return KeyText.count(Int(try client.get(range, options).count)) } catch {
+                // A user may have the permission to delete keys, but not to count them.
+                guard error.code == GRPCCode.permissionDenied else { throw error }
+                return "all keys"
+            }
         }
-        Terminal.error(
-            "Warning: Keys \(range) will be deleted. Please interrupt the command within next 2 seconds to cancel. "
-                + "You can provide `--range` flag to avoid the delay.\n")
-        let (waker, limit): (Waker, Instant) = (Waker(), Clock.now + .seconds(2))
-        while Clock.now < limit { waker.park(until: limit) }
+        try Terminal.confirm("Delete \(amount) \(bounds(of: range))? (--range skips this question.)", otherwise: "delete them")
     }
 
-    /// Why an argument is evidently not a bound of a range.
-    private static func mistake(in argument: String, _ position: String, beside other: String) -> String? {
-        // Word processors and web pages replace hyphens by these dashes.
-        let dashes: String = "-\u{2010}\u{2011}\u{2012}\u{2013}\u{2014}\u{2015}\u{2212}"
-        let word: String = argument.withoutOuterWhitespace.lowercased()
-        if ["true", "false"].contains(word.trimmingPrefix("=")) {
-            return "the \(position) argument looks like the value of a flag, which is written as in --prev-kv=false"
-        }
-        let name: String = String(word.drop(while: dashes.contains).prefix { $0 != "=" }).replacing("_", with: "-")
-        if flags.contains(where: { $0.name == name }) { return "the \(position) argument looks like the flag --\(name)" }
-        guard word.first != other.lowercased().first else { return nil }
-        if word.first.map(dashes.contains) == true, name.first?.isLetter == true { return "the \(position) argument looks like a mistyped flag" }
-        guard case .tcp = Endpoint(word).place else { return nil }
-        return "the \(position) argument looks like an address; --endpoints takes a list without spaces"
-    }
+    private static func bounds(of range: RawKeyRange) -> String { "from \(GoText.quote(range.key)) up to \(GoText.quote(range.end))" }
 }

@@ -14,7 +14,7 @@ enum TxnCommand {
                 hold, and what to do otherwise. Any block may be empty. The transaction is atomic.
 
                 A comparison is TARGET("key") RELATION "value". Targets: value, version, create, mod, lease. Relations: = != < >
-                Write operations as etcdctl commands: get, put and del, with their flags.
+                Write operations as etcdctl commands: get, put and del, with their flags. A del with a range end needs --range.
                 A key or value with spaces needs quotes: '...' is taken literally, and "..." supports escapes such as \\" and \\n.
                 """,
             examples: #"""

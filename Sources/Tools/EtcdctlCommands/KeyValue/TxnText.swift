@@ -25,7 +25,7 @@ enum TxnText {
             let request = try PutCommand.parse(invocation, input: nil)
             return .put(request.key, request.value, request.options)
         default:
-            let request = try DelCommand.parse(invocation)
+            let request = try DelCommand.parse(invocation, mayAsk: false)
             return .delete(request.range, previous: request.previous)
         }
     }

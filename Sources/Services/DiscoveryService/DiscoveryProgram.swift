@@ -25,7 +25,7 @@ package enum DiscoveryProgram {
                     """,
                 examples: """
                     etcd-discovery --listen-urls http://0.0.0.0:8087 --data-dir /var/lib/etcd-discovery
-                    curl 'http://10.0.0.5:8087/new?size=3'
+                    curl -fsS 'http://10.0.0.5:8087/new?size=3'
                     etcd --name m1 --discovery http://10.0.0.5:8087/0a1b…
                     """, flags: ServiceSettings.flags, subcommands: [version]
             ) { input in serve(input.flags) }, style: .plain)

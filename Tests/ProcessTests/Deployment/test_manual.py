@@ -86,7 +86,12 @@ SCENARIOS = {
         *CLUSTER, "diagnosis.md#find-out-what-uses-the-space", "usage.md#search-keys-and-values", "diagnosis.md#find-the-busiest-clients",
         "usage.md#api",
     ],
-    "discovery": [SETTINGS, "cluster.md#bootstrap-with-a-discovery-token", voters(3)],
+    "discovery": [
+        # Without the token, the command that starts a member stops before it changes a setting.
+        SETTINGS,
+        "m1$ ! { " + manual.procedures()["cluster.md#bootstrap-with-a-discovery-token"][2].text + "; } && ! grep DISCOVERY /etc/default/etcd",
+        "cluster.md#bootstrap-with-a-discovery-token", voters(3),
+    ],
     "dns": [
         SETTINGS, PUBLISH_RECORDS, "m1,m2,m3$ echo nameserver 10.0.0.9 > /etc/resolv.conf", "cluster.md#bootstrap-with-dns", voters(3),
     ],

@@ -9,7 +9,7 @@ extension CommandContext {
     func endpointsOrCluster() throws(ExitError) -> [Endpoint] { try endpointsAndUnstarted().endpoints }
 
     /// For a command that addresses each endpoint separately, `--endpoints` takes precedence over DNS records, as in etcd's tool.
-    private var namedEndpoints: [Endpoint] { invocation.isGiven("endpoints") ? invocation.list("endpoints").map { Endpoint($0) } : endpoints }
+    var namedEndpoints: [Endpoint] { invocation.isGiven("endpoints") ? invocation.list("endpoints").map { Endpoint($0) } : endpoints }
 
     /// `endpointsOrCluster`, and how many members cannot be asked because they have never started. Each of those is named on standard error.
     func endpointsAndUnstarted() throws(ExitError) -> (endpoints: [Endpoint], unstarted: Int) {

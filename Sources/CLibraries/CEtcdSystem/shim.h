@@ -38,6 +38,7 @@
 #include <zlib.h>
 
 #include "crc32c.h"
+#include "guard.h"
 #include "listing.h"
 #include "machine.h"
 

@@ -3,6 +3,8 @@ import TextFormats
 
 /// Runs a program with this process's standard streams, and waits for it.
 package enum Subprocess {
+    typealias StringList = UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>
+
     /// `environment` ("NAME=value") is added to this process's own. Returns nil when the program succeeds, otherwise the problem.
     package static func run(_ words: [String], environment: [String]) -> String? {
         var process: pid_t = 0
@@ -42,16 +44,23 @@ package enum Subprocess {
         _ process: inout pid_t, _ words: [String], _ environment: [String], _ actions: UnsafePointer<posix_spawn_file_actions_t>?,
         _ attributes: UnsafePointer<posix_spawnattr_t>?
     ) -> String? {
-        let all = ProcessEnvironment.all.map { "\($0.name)=\($0.value)" } + environment
-        let code = unsafe withStrings(words) { arguments in
-            unsafe withStrings(all) { variables in
-                unsafe posix_spawnp(&process, arguments[0]!, actions, attributes, arguments, variables)
-            }
+        let code = unsafe withLists(words, environment) { arguments, variables in
+            unsafe posix_spawnp(&process, arguments[0]!, actions, attributes, arguments, variables)
         }
-        guard code != 0 else { return nil }
-        if code == ENOENT { return "exec: \(GoText.quote(words[0])): executable file not found in $PATH" }
+        return code == 0 ? nil : problem(starting: words[0], code: code)
+    }
+
+    /// Why `program` has not started, in Go's words.
+    static func problem(starting program: String, code: Int32) -> String {
+        if code == ENOENT { return "exec: \(GoText.quote(program)): executable file not found in $PATH" }
         let reason = unsafe String(cString: strerror(code))
-        return "fork/exec \(words[0]): \(reason.lowercased())"
+        return "fork/exec \(program): \(reason.lowercased())"
+    }
+
+    /// Lends the arguments and the variables of a new program to `body`, as `execve` takes them.
+    static func withLists(_ words: [String], _ environment: [String], _ body: (StringList, StringList) -> Int32) -> Int32 {
+        let all = ProcessEnvironment.all.map { "\($0.name)=\($0.value)" } + environment
+        return unsafe withStrings(words) { arguments in unsafe withStrings(all) { variables in unsafe body(arguments, variables) } }
     }
 
     package static func wait(for process: pid_t) -> Int32 {
@@ -70,7 +79,7 @@ package enum Subprocess {
     /// The exit status by which etcd's tool passes it on: 255 for a program that a signal has ended.
     package static func exitStatus(_ status: Int32) -> Int32 { status & 0x7F == 0 ? status >> 8 & 0xFF : 255 }
 
-    private static func withStrings<R>(_ texts: [String], _ body: (UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>) -> R) -> R {
+    private static func withStrings<R>(_ texts: [String], _ body: (StringList) -> R) -> R {
         var pointers: [UnsafeMutablePointer<CChar>?] =
             unsafe texts.map { unsafe strdup(ByteText.bytes($0).map { CChar(truncatingIfNeeded: $0) } + [0]) } + [nil]
         defer { for index in 0..<(texts.count) { unsafe free(pointers[index]) } }

@@ -22,7 +22,7 @@ enum LockCommand {
                 SIGTERM to the command, and returns the command's exit status.
 
                 If the lock is lost, the exit status is 1. The command and the processes that it started receive SIGTERM, and SIGKILL 5
-                seconds later.
+                seconds later. If etcdctl itself is killed, they receive SIGKILL immediately.
                 """,
             examples: """
                 etcdctl lock nightly-report -- ./report --all
@@ -66,6 +66,8 @@ enum LockCommand {
         if child.status == nil, let loss = session.loss {
             Terminal.error("the lock is lost: \(loss). Stopping \(program[0])\n")
             child.stop(within: grace, session.client.loop)
+        } else {
+            child.release()
         }
         let loss = session.confirmedLoss()
         session.end()

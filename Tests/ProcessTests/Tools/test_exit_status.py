@@ -5,6 +5,8 @@ import contextlib
 import hashlib
 import json
 import os
+import pathlib
+import pty
 import re
 import signal
 import subprocess
@@ -57,31 +59,42 @@ def value(server, key):
 
 # Words and input
 
-@pytest.mark.parametrize("words", [
-    ["--prev-kv", "true"], ["False"], ["prefix"], ["\u2014prefix"], ["\u2013w"], ["--", "--from-key"], ["prev_kv=1"], ["http://127.0.0.1:1"]])
-def test_a_range_end_that_is_a_flag_or_its_value_needs_a_confirmation(shared, words):
+@pytest.mark.parametrize("words", [["/stray", "file"], ["/stray", "--prev-kv", "true"], ["/stray", "\u2014prefix"]])
+def test_a_range_end_needs_its_flag(shared, words):
     shared.client.call("Put", key=b"/stray", value=b"v")
-    status, _, errors = run(shared.address, "del", "/stray", *words)
+    status, _, errors = run(shared.address, "del", *words, text=b"y\n")
     assert (status, value(shared, b"/stray")) == (128, b"v") and "add --range" in errors
-    status, _, errors = run(shared.address, "del", "--range", "/stray", *words)
-    assert (status, errors) == (0, "")
+    status, _, errors = run(shared.address, "del", "--range", *words)
+    assert (status, errors, value(shared, b"/stray")) == (0, "", None)
 
 
-@pytest.mark.parametrize("words", [["--prev-kv", "false"], ["prefix"], ["--prev-kv", "true"]])
-def test_a_range_start_that_is_a_flag_or_its_value_needs_a_confirmation(shared, words):
-    shared.client.call("Put", key=b"u/stray", value=b"v")
-    status, _, errors = run(shared.address, "del", *words, "v/key")
-    assert (status, value(shared, b"u/stray")) == (128, b"v") and "the first argument" in errors
+def test_an_empty_range_end_selects_one_key(shared):
+    shared.client.call("Put", key=b"/single", value=b"v")
+    assert run(shared.address, "del", "/single", "") == (0, b"1\n", "")
 
 
-def test_the_deletion_of_a_range_is_announced_and_can_be_interrupted(shared):
-    shared.client.call("Put", key=b"/ranged/b", value=b"v")
-    words = ("del", "/ranged/a", "/ranged/c")
-    with started(shared.address, *words) as process:
-        assert b'Keys between "/ranged/a" and "/ranged/c" will be deleted' in process.stderr.readline()
-        process.send_signal(signal.SIGINT)
-        assert ended(process)[0] == -signal.SIGINT
-    assert run(shared.address, *words)[:2] == (0, b"1\n")
+def run_at_terminal(address, *words, typed):
+    terminal, inside = pty.openpty()
+    with open(terminal, "wb", buffering=0) as keyboard, open(inside, "rb") as stdin:
+        keyboard.write(typed)
+        return run(address, *words, stdin=stdin)
+
+
+@pytest.mark.parametrize("answer, status, left", [(b"\n", 1, b"v"), (b"y\n", 0, None)])
+def test_a_terminal_is_asked_with_the_number_of_keys_in_the_range(shared, answer, status, left):
+    for key in (b"/ranged/a", b"/ranged/b", b"/ranged/c"):
+        shared.client.call("Put", key=key, value=b"v")
+    outcome, _, errors = run_at_terminal(shared.address, "del", "/ranged/a", "/ranged/c", typed=answer)
+    assert 'Delete 2 keys from "/ranged/a" up to "/ranged/c"?' in errors
+    assert (outcome, value(shared, b"/ranged/b"), value(shared, b"/ranged/c")) == (status, left, b"v")
+
+
+def test_a_transaction_never_asks_about_a_range(shared):
+    shared.client.call("Put", key=b"/txn/b", value=b"v")
+    status, _, errors = run_at_terminal(shared.address, "txn", typed=b"\ndel /txn/a /txn/c\n\n\ny\n")
+    assert (status, value(shared, b"/txn/b")) == (128, b"v") and "add --range" in errors
+    assert run(shared.address, "txn", text=b"\ndel --range /txn/a /txn/c\n\n\n")[0] == 0
+    assert value(shared, b"/txn/b") is None
 
 
 @pytest.mark.parametrize("end", ["\r", "\n", "\r\n", " "])
@@ -260,6 +273,12 @@ def test_a_cluster_with_a_member_that_has_never_started_is_not_healthy(member):
     assert status == 1 and "has not started" in errors
 
 
+@pytest.mark.parametrize("flags", [[], ["--cluster"], ["--write-out=json"]])
+def test_endpoints_of_separate_clusters_are_not_healthy(shared, member, flags):
+    status, _, errors = run(f"{shared.address},{member.endpoint}", "endpoint", "health", *flags)
+    assert status == 1 and "2 separate clusters" in errors and shared.address in errors and member.address in errors
+
+
 # Locks and leases
 
 def take_away(server, key, how):
@@ -285,6 +304,29 @@ def test_a_command_that_loses_its_lock_is_stopped_with_all_that_it_has_started(s
         # The pipes end only when `sleep` has.
         status, _, errors = ended(process)
     assert status == 1 and "the lock was lost while sh ran" in errors
+
+
+@pytest.mark.parametrize("victim", ["etcdctl", "its process group", "the guard"])
+def test_a_command_and_its_descendants_do_not_outlive_a_killed_holder(shared, victim):
+    script = "trap '' TERM HUP; (setsid sh -c 'echo; sleep 600' &); sh -c 'echo; sleep 600; sleep 600'; sleep 600"
+    with started(shared.address, "lock", victim, "--", "sh", "-c", f"echo $PPID; {script}", start_new_session=True) as process:
+        guard, _, _ = (process.stdout.readline() for _ in range(3))
+        os.kill({"etcdctl": process.pid, "its process group": -process.pid, "the guard": int(guard)}[victim], signal.SIGKILL)
+        # The pipes end only when all processes have exited.
+        assert ended(process)[0] != 0
+
+
+def test_a_command_has_the_terminal_and_may_leave_a_background_process(shared):
+    terminal, inside = pty.openpty()
+    script = 'trap "" HUP; read line < /dev/tty; sleep 600 > /dev/null 2>&1 & echo "$line" $!'
+    words = ["setsid", "--ctty", paths.ETCDCTL, "--endpoints", shared.address, "lock", "tty", "--", "sh", "-c", script]
+    with open(terminal, "wb", buffering=0) as keyboard, open(inside, "rb") as stdin:
+        keyboard.write(b"typed\n")
+        done = subprocess.run(words, stdin=stdin, capture_output=True, env=ctl.environment(), timeout=PATIENCE, check=True)
+    line, background = done.stdout.split()
+    state = pathlib.Path(f"/proc/{int(background)}/stat").read_text().split()[2]
+    os.kill(int(background), signal.SIGKILL)
+    assert line == b"typed" and state != "Z"
 
 
 def test_a_lock_that_was_lost_just_before_its_command_ended_is_a_failure(shared):

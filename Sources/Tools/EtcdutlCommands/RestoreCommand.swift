@@ -78,6 +78,7 @@ enum RestoreCommand {
             marksCompacted: bump > 0, logger: Logger.tool, identityPath: flags.text("identity"))
         (work.sourceLog, work.takesUncommitted) = (flags.text("from-wal-dir"), flags.bool("with-uncommitted"))
         work.bboltPurpose = try RestoredCheckpoint.purpose(flag: flags.isSet("keep-bbolt") ? flags.bool("keep-bbolt") : nil)
+        work.requiresBbolt = true
         let findings = try work.run { done, of in
             total = of
             bar.update(done, of: of) { GoText.size(UInt64(clamping: $0)) }

@@ -24,10 +24,15 @@ package enum RestoredCheckpoint {
     /// The files that `write` creates in the folder `member`, besides the checkpoint.
     static let companions: [String] = ["incarnation", DataDirectory.keepBboltName]
 
-    static func write(_ store: BackendWriter, for purpose: BboltPurpose, inMember member: String, logger: Logger) throws {
+    /// Unless the file `isRequired`, it is left out where the member would not keep it either.
+    static func write(_ store: BackendWriter, for purpose: BboltPurpose, isRequired: Bool, inMember member: String) throws {
         try Files.replace("\(member)/\(DataDirectory.keepBboltName)", with: Bytes(purpose.rawValue))
         guard try purpose == .fileOnly || !store.hasV2KeysWithoutPlace() else {
-            return logger.warn("member/snap/db is not written, because the snapshot has keys of the v2 API, which upstream etcd lacks from 3.6 on")
+            guard isRequired else { return }
+            throw ToolError(
+                "--keep-bbolt (or \(variable)) cannot write member/snap/db, because the snapshot has keys of the v2 API, which upstream etcd "
+                    + "lacks from 3.6 on. Nothing was restored. Restore with --keep-bbolt=false. To return to upstream etcd afterwards, start "
+                    + "etcd-swift on the restored directory, and follow docs/guide/upgrades.md#back-to-etcd")
         }
         // A member continues only a checkpoint that has the number of its own directory.
         let incarnation: UInt64 = try DataDirectory.takeIncarnation(member + "/incarnation")

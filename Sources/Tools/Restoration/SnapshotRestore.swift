@@ -48,6 +48,8 @@ package struct SnapshotRestore {
     package var sourceLog = ""
     /// Also write `member/snap/db` (`RestoredCheckpoint`).
     package var bboltPurpose: BboltPurpose?
+    /// Whether the restore fails if it cannot write that file. Upstream etcd needs the file, but a member of etcd-swift does not.
+    package var requiresBbolt: Bool = false
     /// For a trial, on which no member starts.
     var omitsLongRows = false
 
@@ -286,7 +288,9 @@ package struct SnapshotRestore {
         if let fault = backend.fault { throw fault }
         if let batch = backend.seal() { try writer.commit(batch) }
         try writer.sync()
-        if let bboltPurpose { try RestoredCheckpoint.write(writer, for: bboltPurpose, inMember: isInPlace ? member : building, logger: logger) }
+        if let bboltPurpose {
+            try RestoredCheckpoint.write(writer, for: bboltPurpose, isRequired: requiresBbolt, inMember: isInPlace ? member : building)
+        }
         var text = ByteBuffer()
         v2.writeSnapshot(withKeys: false, into: &text)
         return (Bytes(text.freeze()), term)

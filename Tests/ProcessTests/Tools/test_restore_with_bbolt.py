@@ -6,8 +6,10 @@ import os
 import pytest
 
 from etcdtest import paths, utl
+from etcdtest.pair import http
 from etcdtest.rpc import Client
 from etcdtest.server import Server
+from etcdtest.waiting import until
 
 
 @pytest.fixture
@@ -44,3 +46,14 @@ def test_an_invalid_variable_is_refused(saved, tmp_path):
     done = utl.utl("snapshot", "restore", saved, "--data-dir", tmp_path / "data", code=1, env=os.environ | {"ETCD_KEEP_BBOLT": "yes"})
     assert 'ETCD_KEEP_BBOLT is "yes"' in done.stderr
     assert not (tmp_path / "data").exists()
+
+
+def test_a_restore_that_cannot_write_the_file_fails_and_can_be_repeated_without_it(tmp_path):
+    with Server(paths.OURS, flags=["--enable-v2"]).start() as source:
+        until(lambda: '"etcdcluster":"3.6' in http(f"{source.endpoint}/version")[2], "the cluster version")
+        assert http(f"{source.endpoint}/v2/keys/old?value=1", "PUT")[0] == 201
+        words = ["snapshot", "restore", utl.save(source, tmp_path / "snapshot.db"), "--data-dir", tmp_path / "data"]
+    for flags, variable in ((["--keep-bbolt"], ""), ([], "true")):
+        done = utl.utl(*words, *flags, code=1, env=os.environ | {"ETCD_KEEP_BBOLT": variable})
+        assert "--keep-bbolt=false" in done.stderr and not (tmp_path / "data/member").exists()
+    utl.utl(*words, "--keep-bbolt=false", env=os.environ | {"ETCD_KEEP_BBOLT": "true"})

@@ -52,7 +52,7 @@ snapshot: ## save a snapshot of the cluster
 
 # Stops the cluster, restores all members offline, and starts it.
 # FILE=backup.db: a snapshot, or a folder that an earlier restore has kept.
-# AT=2026-12-21T10:00: the date of a backup of etcd-backup.
+# AT=2026-12-21T10:00Z: the date of a backup of etcd-backup, with its time zone.
 # MEMBER=etcd1: restores only that member, while the others serve.
 restore: ## restore the cluster from a snapshot or a backup
 	@$(CLUSTER) restore

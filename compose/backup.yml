@@ -2,7 +2,7 @@
 #
 #   docker compose --profile backup up --detach
 #   docker compose exec backup etcd-backup list
-#   docker compose run --rm -T backup etcd-backup fetch --at 2026-12-21T10:00 - > restore.db
+#   docker compose run --rm -T backup etcd-backup fetch --at 2026-12-21T10:00Z - > restore.db
 #
 # `make down` stops this service too, and keeps the backups. `docker compose … down` leaves it running without `--profile backup` or
 # `--profile "*"`; with either and `--volumes`, it deletes all backups.

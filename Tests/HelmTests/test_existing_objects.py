@@ -26,6 +26,16 @@ def test_without_the_role_a_drawn_password_stays_until_another_is_given():
     assert over(installed, {"auth.rbac.rootPassword": "abc"}).one("Secret")["data"] == {"etcd-root-password": "YWJj"}
 
 
+def test_a_date_without_a_zone_stops_only_a_restore_that_would_use_it():
+    values = {"backup.enabled": True, "startFromSnapshot.at": "2026-12-21T10:00", "auth.rbac.rootPassword": "x"}
+    for objects, request in (([], RESTORE), ([RECORD], {"recovery.restore": "c1-1"})):
+        with pytest.raises(Refused, match=r"write 2026-12-21T10:00Z for UTC.*2026-12-21T10:00\+01:00"):
+            over(objects, values, request)
+        assert over(objects, values | {"startFromSnapshot.at": "2026-12-21T10:00-05:00"}, request).one("StatefulSet")
+    for request in ({}, {"recovery.restore": "c0-1"}):
+        assert over([RECORD], values, request).one("StatefulSet")
+
+
 def test_only_the_secret_depends_on_the_password():
     def public(password):
         return [one for one in render({"auth.rbac.rootPassword": password, "backup.enabled": True}) if one["kind"] != "Secret"]

@@ -181,7 +181,7 @@ startFromSnapshot:
   # A snapshot file on a volume. If these two are empty, a restore reads from the backup location.
   existingClaim: ""
   snapshotFilename: ""
-  # Selects the newest backup up to this date, of the cluster with this ID.
+  # Selects the newest backup up to this date, of the cluster with this ID. A date needs a time zone, as in 2026-12-21T10:00Z.
   at: ""
   cluster: ""
   # For encrypted backups: a Secret with the private key under the name `identity`.

@@ -48,7 +48,7 @@ def restore(cluster: Cluster, file: str, moment: str) -> None:
     Nothing is replaced before the new data is complete, and a copy of what the members have.
     """
     if not file and not moment:
-        sys.exit("name a file, or a date of the service etcd-backup: make restore FILE=backup.db, make restore AT=2026-12-21T10:00")
+        sys.exit("name a file, or a date of the service etcd-backup: make restore FILE=backup.db, make restore AT=2026-12-21T10:00Z")
     if file and not os.path.exists(file):
         sys.exit(f"there is no file {file}; `make snapshot FILE={file}` makes one")
     with _if_interrupted(UNDONE):

@@ -1,8 +1,9 @@
 import EtcdBase
 import EtcdSystem
+import Glibc
 import TextFormats
 
-/// Which backup somebody means who names a moment. Pure functions.
+/// Which backup somebody means who names a moment. Pure functions, except that one message shows the machine's time zone.
 ///
 /// The id of a cluster may change with a restore. So the newest backup counts that was begun by then, of whatever cluster, as long as the clusters have
 /// followed each other. If they have made backups at the same time, a date does not say which of them is meant, and somebody has to.
@@ -77,8 +78,21 @@ struct BackupChoice {
     func parsedMoment() throws(BackupFailure) -> Moment? {
         guard !moment.isEmpty else { return nil }
         do throws(Moment.Mistake) { return try Moment(moment, now: now) } catch {
+            let zones = error.secondsInUTC.map(zoneAdvice) ?? ""
             let hint = Int64(moment).map { $0 > 0 ? "; a revision is written revision:\($0)" : "" } ?? ""
-            throw BackupFailure(.storage, "--at is \(GoText.quote(String(moment.prefix(Moment.textBytesMax)))): \(error.reason)\(hint)")
+            throw BackupFailure(.storage, "--at is \(GoText.quote(String(moment.prefix(Moment.textBytesMax)))): \(error.reason)\(zones)\(hint)")
         }
+    }
+
+    /// Shows the value in UTC, and with this machine's offset on that day. A machine in UTC shows an example of an offset.
+    private func zoneAdvice(secondsInUTC: Int64) -> String {
+        var time = time_t(secondsInUTC)
+        var local = unsafe tm()
+        let offset = unsafe localtime_r(&time, &local) == nil ? 0 : Int64(local.tm_gmtoff)
+        func spelling(_ offset: Int64) -> String {
+            GoText.quote(Moment.adding(offsetSeconds: offset, to: moment, secondsInUTC: secondsInUTC, now: now))
+        }
+        let other = offset == 0 ? "add your zone's offset, as in \(spelling(3600))" : "\(spelling(offset)) for this machine's zone"
+        return "; write \(spelling(0)) for UTC, or \(other)"
     }
 }

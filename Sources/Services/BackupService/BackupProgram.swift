@@ -36,7 +36,7 @@ package enum BackupProgram {
                     etcd-backup --endpoints 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379 --to /backup
                     etcd-backup --endpoints 10.0.0.1:2379 --to s3://bucket/prefix --continuous --compress --encrypt-to recipients.txt
                     etcd-backup list --to /backup
-                    etcd-backup fetch --to /backup --at 2026-12-21T10:00 restore.db
+                    etcd-backup fetch --to /backup --at 2026-12-21T10:00Z restore.db
                     """, flags: BackupSettings.flags, subcommands: [BackupListing.command, StoredBackups.fetch, version]
             ) { input in serve(input) }.countingItsArguments, style: .plain)
     }

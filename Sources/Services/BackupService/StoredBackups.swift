@@ -16,7 +16,7 @@ enum StoredBackups {
         StorageSettings.flags + [
             CommandFlag(
                 "at", nil, .string, "",
-                "use the newest backup or recorded state as of this time, in UTC unless it has a zone: 2026-12-21, "
+                "use the newest backup or recorded state as of this time, which needs a zone: 2026-12-21Z, "
                     + "2026-12-21T10:00+01:00, \"3h ago\"; or revision:5123, or a backup's name"),
             clusterFlag, identityFlag,
             CommandFlag("recording", nil, .string, "", "use the state from the recording with this ID; needed only if a revision was used twice"),
@@ -41,7 +41,7 @@ enum StoredBackups {
             """,
         examples: """
             etcd-backup fetch --to /backup newest.db
-            etcd-backup fetch --to /backup --at 2026-12-21T10:00 restore.db
+            etcd-backup fetch --to /backup --at 2026-12-21T10:00Z restore.db
             etcd-backup fetch --to s3://bucket/prefix --at "3h ago" restore.db
             etcd-backup fetch --to /backup --at revision:5123 --identity key.txt restore.db
             """,
@@ -85,7 +85,8 @@ enum StoredBackups {
         guard text.isEmpty else { return (["latest", "newest"].contains(text.lowercased()) ? "" : backup(at: text) ?? text, []) }
         if let name = backup(at: file) { return (name, []) }
         if flags.isSet("at") { return ("", ["--at is empty, so this is the newest state"]) }
-        let isPoint = (try? RestorePoint.revision(in: file)) != nil || (try? Moment(file, now: Clock.wallNanoseconds / 1_000_000_000)) != nil
+        let now = Clock.wallNanoseconds / 1_000_000_000
+        let isPoint = (try? RestorePoint.revision(in: file)) != nil || (try? Moment(file, now: now, assumesUTC: true)) != nil
         return ("", isPoint ? ["\(GoText.quote(file)) names the copy, which has the newest state; a date or a revision is named with --at"] : [])
     }
 

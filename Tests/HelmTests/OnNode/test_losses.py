@@ -38,7 +38,7 @@ def test_after_the_loss_of_all_volumes_a_new_install_waits_until_it_may_begin_em
 
 def test_one_upgrade_restores_a_backup_and_a_missing_one_stops_nothing(etcd, each_helm):
     etcd.install(BACKUPS)
-    etcd.upgrade({"recovery.restore": etcd.name, "startFromSnapshot.at": "2001-01-01"}, flags=())
+    etcd.upgrade({"recovery.restore": etcd.name, "startFromSnapshot.at": "2001-01-01Z"}, flags=())
     etcd.await_event(0, "the restore has failed")
     etcd.settle()
     etcd.restore()

@@ -182,7 +182,7 @@ def test_a_backup_is_restored_by_its_date_and_outlives_the_cluster(cluster):
     until(lambda: "revision" in cluster.engine.docker("exec", "etcd-backup-1", "etcd-backup", "list", "-w", "simple"),
           lambda: cluster.engine.run("docker", "logs", "etcd-backup-1").stderr)
     cluster.ctl(0, "put", "after", "the backup")
-    cluster.verb("restore", AT="2100-01-01")
+    cluster.verb("restore", AT="2100-01-01Z")
     assert cluster.everything(1) == (kept[0] + 1 + 1_000_000_000, kept[1])
     # Where nothing was built, the programs of the image are used.
     snapshot = cluster.directory / "by-the-image.db"

@@ -16,7 +16,7 @@ PROJECT = "myetcd2"
 RESTORE_ALL = """
     $ docker compose run --rm etcd-admin restore backup.db
     Restored etcd0, etcd1, etcd2, etcd3 (as a learner) from backup.db
-    The earlier data is kept as 2026-12-26T09-14-20: …
+    The earlier data is kept as 2026-12-26T09-14-20Z: …
     $ docker compose exec etcd0 etcdctl get hello --print-value-only
     world
 """

@@ -203,7 +203,7 @@ def test_verbs_in_any_order_report_what_is_missing(cluster, tmp_path):
     # A backup is found by its date.
     cluster.ctl(0, "put", "before", "the backup")
     backups = {"ETCD_BACKUP_TO": str(tmp_path / "backups"), "ETCD_BACKUP_ENDPOINTS": cluster.url}
-    assert "--to is missing" in verb("restore", code=2, AT="2100-01-01").stderr
+    assert "--to is missing" in verb("restore", code=2, AT="2100-01-01Z").stderr
     kept = cluster.everything(0)
     subprocess.run([str(paths.BACKUP), "--once"], env=backups, check=True, timeout=60)
     cluster.ctl(0, "put", "after", "the backup")
@@ -212,10 +212,10 @@ def test_verbs_in_any_order_report_what_is_missing(cluster, tmp_path):
     full = tmp_path / "full"
     full.mkdir()
     (full / "cp").symlink_to("/bin/false")
-    assert "nothing was replaced" in verb("restore", code=1, AT="2100-01-01", PATH=f"{full}:{os.environ['PATH']}", **backups).stdout
+    assert "nothing was replaced" in verb("restore", code=1, AT="2100-01-01Z", PATH=f"{full}:{os.environ['PATH']}", **backups).stdout
     verb("up")
     assert cluster.everything(1) == latest
-    assert verb("restore", AT="2100-01-01", **backups).stdout.count("| started |") == 3
+    assert verb("restore", AT="2100-01-01Z", **backups).stdout.count("| started |") == 3
     assert cluster.everything(1) == (latest[0] + 1_000_000_000, kept[1])
     # What it has replaced can be put back, also if it was interrupted meanwhile.
     [before] = (tmp_path / "cluster/before").iterdir()

@@ -5,6 +5,7 @@ import fcntl
 import hashlib
 import json
 import os
+import re
 import subprocess
 import threading
 
@@ -322,6 +323,18 @@ def test_the_instant_that_a_date_means_is_printed_with_its_zone(member, tmp_path
     assert "does not exist" in run(*fetch, "2199-02-30", tmp_path / "other.db", code=1).stderr
 
 
+@pytest.mark.parametrize("value, zone, offered", [
+    ("2199-01-05 10:00", "CST-8", ["2199-01-05 10:00Z", "2199-01-05 10:00+08:00"]),
+    ("2199-01-05", "EST5", ["2199-01-05Z", "2199-01-05T23:59:59-05:00"]),
+    ("today", "UTC", ["today Z", "today+01:00"])])
+def test_a_date_without_a_zone_is_refused_with_spellings_that_work(tmp_path, value, zone, offered):
+    fetch = ("fetch", "--to", tmp_path, tmp_path / "copy.db", "--at")
+    errors = run(*fetch, value, code=1, TZ=zone).stderr
+    assert "the time zone is missing" in errors and re.findall(r'"(.*?)"', errors) == [value, *offered]
+    for spelling in offered:
+        assert "there are no backups" in run(*fetch, spelling, code=1).stderr
+
+
 @pytest.fixture(scope="module")
 def bucket():
     with storage() as made:
@@ -344,7 +357,7 @@ def test_a_bucket_keeps_backups_like_a_folder(member, client, bucket, tmp_path):
         restore(paths.ETCDUTL, tmp_path / "copy.db", restored)
     # What has been damaged in the storage is noticed when it is needed, and costs nobody an earlier copy.
     good = (tmp_path / "copy.db").read_bytes()
-    done = run("fetch", *place, "--at", "2026-01-02", tmp_path / "copy.db", code=1, **bucket.variables)
+    done = run("fetch", *place, "--at", "2026-01-02Z", tmp_path / "copy.db", code=1, **bucket.variables)
     assert "has been damaged" in done.stderr
     assert files(tmp_path) == ["copy.db"] and (tmp_path / "copy.db").read_bytes() == good
 

@@ -285,7 +285,7 @@ def test_arguments_mean_what_was_meant_or_are_refused(member, client, folder, co
     assert "is the place of a backup" in run("fetch", "--to", folder, folder / old["name"], code=1).stderr
     assert f"--cluster may be {old['cluster']}" in refusal(folder, copy, "now", "--cluster", "abc")
     assert "no backups of recording abc" in refusal(folder, copy, "now", "--recording", "abc")
-    assert "in the future" in run("fetch", "--to", folder, "--at", "2199-01-01", copy).stderr
+    assert "in the future" in run("fetch", "--to", folder, "--at", "2199-01-01Z", copy).stderr
     assert "--at is empty" in run("fetch", "--to", folder, "--at", "", copy).stderr
     (folder / new["name"]).unlink()
     assert f"there is no backup {new['name']}" in refusal(folder, copy, new["name"])

@@ -432,4 +432,4 @@ def test_an_archived_backup_is_left_unchecked_and_the_others_are_verified(user):
     done = user.run("list", "--verify", "-w", "json")
     assert [row["state"] for row in json.loads(done.stdout)] == ["unchecked", "whole"]
     assert "1 archived objects were not checked" in done.stderr
-    assert "restore-object" in user.run("fetch", "--at", "2026-01-02", user.home / "copy.db", code=1).stderr
+    assert "restore-object" in user.run("fetch", "--at", "2026-01-02Z", user.home / "copy.db", code=1).stderr

@@ -67,6 +67,8 @@ def test_a_quota_full_of_history_is_found_compacted_and_defragmented(clusters, b
     region(page, "Timeline").get_by_role("button", name="Space").click()
     for text in ("was compacted", "m3 was defragmented"):
         expect(region(page, "Timeline")).to_contain_text(text)
+    # A user can pass such a time to --at.
+    expect(region(page, "Timeline").locator("time").first).to_have_text(re.compile(r"^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d(Z|[+-]\d\d:\d\d)$"))
 
 
 def test_a_go_member_is_also_defragmented_and_disarmed(clusters, browser):

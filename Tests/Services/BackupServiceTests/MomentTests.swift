@@ -8,8 +8,27 @@ import Testing
     private let now: Int64 = 1_797_854_400
 
     /// The instant in UTC, or the reason for the refusal.
-    private func meaning(_ text: String) -> String {
-        do { return WallTime.shortest(try Moment(text, now: now).seconds * 1_000_000_000) } catch { return error.reason }
+    private func meaning(_ text: String, assumesUTC: Bool = true) -> String {
+        do { return WallTime.shortest(try Moment(text, now: now, assumesUTC: assumesUTC).seconds * 1_000_000_000) } catch { return error.reason }
+    }
+
+    @Test(arguments: ["2026-12-21", "2026-12-21T10-00", "2026-12-21 10:00:30", "20261221100030", "yesterday", "today 3pm", "Dec 21 10:00"])
+    func `a date needs a zone, and can be shown with any zone`(text: String) throws {
+        #expect(meaning(text, assumesUTC: false) == "the time zone is missing")
+        let seconds = try Moment(text, now: now, assumesUTC: true).seconds
+        for offset: Int64 in [0, 19_800, -18_000] {
+            let spelling = Moment.adding(offsetSeconds: offset, to: text, secondsInUTC: seconds, now: now)
+            #expect(try Moment(spelling, now: now).seconds == seconds - offset, "\(spelling)")
+        }
+    }
+
+    @Test func `the times that the programs and the console print need no addition`() throws {
+        let descriptions = try ["2026-12-21T10:00:30Z", "2026-12-21T05:00:30-05:00"].map { try Moment($0, now: now).description }
+        let others = [
+            WallTime.format(1_797_847_230_000_000_000), "2026-12-21T10-00-30Z", "2026-12-21 11:00:30+01:00", "@1797847230", "7170s ago",
+            "etcd-2026-12-21T10-00-30Z-cluster-1-revision-5.db",
+        ]
+        for text in descriptions + others { #expect(meaning(text, assumesUTC: false) == "2026-12-21T10:00:30Z", "\(text)") }
     }
 
     @Test(arguments: [

@@ -89,8 +89,8 @@ import Testing
 
     @Test func `a date takes the newest backup up to its end`() throws {
         let places = [
-            "": 2, "2026-12-21": 2, "2026-12-20": 0, "2026-12-21T10": 1, "2026-12-21T10:00": 1, "2026-12-21T10:00Z": 1, "2026-12-21 10:00:29": 0,
-            "2026-12-21T10:00:30Z": 1, "2026-12-21T12:00:30+02:00": 1, "2030-01-01": 2,
+            "": 2, "2026-12-21Z": 2, "2026-12-20Z": 0, "2026-12-21T10Z": 1, "2026-12-21T10:00Z": 1, "2026-12-21 10:00:29Z": 0,
+            "2026-12-21T10:00:30Z": 1, "2026-12-21T12:00:30+02:00": 1, "2030-01-01Z": 2,
         ]
         for (text, place) in places { #expect(try chosen(from: backups, text) == backups[place], "\(text)") }
     }
@@ -100,14 +100,14 @@ import Testing
     }
 
     @Test func `a date without a backup and a text that is no date are errors that name them`() {
-        for text in ["2026-12-19", "3 days ago", "some day", "2026-13-01", "2026-12-21T"] { #expect(refusal(from: backups, text).contains(text)) }
+        for text in ["2026-12-19Z", "3 days ago", "some day", "2026-13-01", "2026-12-21T"] { #expect(refusal(from: backups, text).contains(text)) }
         #expect(refusal(from: []).contains("there are no backups in here"))
     }
 
     @Test func `a date from before a restore leads to the earlier cluster`() throws {
         let both = backups + [backup("2026-12-21T12:00:00Z", of: 2)]
-        #expect(try chosen(from: both) == both[3] && chosen(from: both, "2026-12-21T11") == both[2])
-        #expect(try chosen(from: both, "2026-12-21", of: "1") == both[2])
+        #expect(try chosen(from: both) == both[3] && chosen(from: both, "2026-12-21T11Z") == both[2])
+        #expect(try chosen(from: both, "2026-12-21Z", of: "1") == both[2])
     }
 
     @Test func `a copy's newer backup is left out by a list of clusters, and refused by the word only`() throws {
@@ -127,7 +127,7 @@ import Testing
         #expect(try chosen(from: both, of: "beef") == both[1])
         #expect(refusal(from: both, of: "7").contains("there are no backups of cluster 7 in here"))
         // Then there was only one.
-        #expect(try chosen(from: both, "2026-12-20") == both[0])
+        #expect(try chosen(from: both, "2026-12-20Z") == both[0])
     }
 }
 

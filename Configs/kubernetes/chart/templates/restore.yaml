@@ -2,6 +2,14 @@
 A Job restores, not an init container of the members: that one would also run in a pod that has lost its volume, and found a second cluster with old data.
 */}}
 {{- $source := .Values.startFromSnapshot }}
+{{- /* A value from an earlier restore must not stop an upgrade. etcd-backup refuses the other forms of a date without a zone. */}}
+{{- if regexMatch "^[0-9]{4}-[0-9]{2}-[0-9]{2}([T ][0-9:.]+)?$" ($source.at | default "") }}
+{{- $cluster := lookup "v1" "ConfigMap" .Release.Namespace (print (include "etcd-swift.fullname" .) "-cluster") | dig "data" "cluster" "" }}
+{{- if or $source.enabled (and $cluster (eq $cluster (toString (.Values.recovery).restore))) }}
+{{- $advice := printf "write %sZ for UTC, or add your zone's offset, as in %s+01:00" $source.at $source.at }}
+{{- fail (printf "startFromSnapshot.at is %s: the time zone is missing; %s" $source.at $advice) }}
+{{- end }}
+{{- end }}
 {{- if $source.enabled }}
 {{- $first := print (include "etcd-swift.fullname" .) "-0" }}
 {{- $url := include "etcd-swift.firstPeerURL" . }}

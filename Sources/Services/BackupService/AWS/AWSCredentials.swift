@@ -19,7 +19,7 @@ struct AWSCredentials {
         }
         keys = AWSSignature.Credentials(keyID: keyID, secret: secret, sessionToken: token)
         self.origin = origin
-        expiry = expiration.flatMap { (try? Moment($0, now: 0))?.seconds }
+        expiry = expiration.flatMap { (try? Moment($0, now: 0, assumesUTC: true))?.seconds }
     }
 
     /// From the JSON object of a `credential_process`, which has a version, or of a container's agent.

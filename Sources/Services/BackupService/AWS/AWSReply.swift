@@ -37,7 +37,7 @@ struct AWSReply {
             "RequestTimeTooSkewed", "RequestExpired", "RequestInTheFuture", "SignatureDoesNotMatch", "InvalidSignatureException", "AuthFailure",
         ]
         guard let code, codes.contains(code), let time = S3Text.value("ServerTime", in: text[...]) ?? response?.header("date") else { return nil }
-        return (try? Moment(time, now: 0))?.seconds
+        return (try? Moment(time, now: 0, assumesUTC: true))?.seconds
     }
 
     /// The code and the message of an error.

@@ -172,8 +172,8 @@ package final class DataReplacement {
         if let movedCopy { try Files.removeTree(directories.keptEntry(name, movedCopy)) }
     }
 
-    /// The time in UTC, such as 2026-12-26T10-30-00.
-    private static var timeName: String { String(LogFormat.time(Clock.wallNanoseconds / 1000).prefix(19).map { $0 == ":" ? "-" : $0 }) }
+    /// The time in UTC, such as 2026-12-26T10-30-00Z. `--at` accepts it.
+    private static var timeName: String { String(LogFormat.time(Clock.wallNanoseconds / 1000).prefix(19).map { $0 == ":" ? "-" : $0 }) + "Z" }
 
     private func unusedName(like wanted: String) -> String {
         let used = Set(directories.kept.map(\.name))

@@ -56,3 +56,10 @@ export function duration(seconds = 0) {
 export function clock(milliseconds) {
   return new Date(milliseconds).toLocaleTimeString("en-GB");
 }
+
+/** The local time with its offset, as `--at` takes it: "2026-12-21 14:05:09+01:00". @param {number} milliseconds since 1970 @returns {string} */
+export function instant(milliseconds) {
+  const east = -new Date(milliseconds).getTimezoneOffset() * 60_000;
+  const zone = east === 0 ? "Z" : `${east < 0 ? "-" : "+"}${new Date(Math.abs(east)).toISOString().slice(11, 16)}`;
+  return new Date(milliseconds + east).toISOString().slice(0, 19).replace("T", " ") + zone;
+}

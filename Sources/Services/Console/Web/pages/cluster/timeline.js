@@ -2,7 +2,7 @@
 
 import { get } from "../../lib/api.js";
 import { h } from "../../lib/dom.js";
-import { clock, count } from "../../lib/format.js";
+import { count, instant } from "../../lib/format.js";
 import { poll } from "../../lib/poll.js";
 import { href } from "../../lib/router.js";
 import { visible } from "../../lib/visible.js";
@@ -100,11 +100,9 @@ function folded(newest) {
 
 /** @param {Event & {more?: number}} event @param {(kind: string) => void} open shows all events of a kind @returns {HTMLElement} */
 function row({ at, kind, severity, text, detail, seen_by: witnesses, more }, open) {
-  const date = new Date(at);
-  const day = date.toDateString() !== new Date().toDateString() && `${date.toLocaleDateString("en-GB", { day: "numeric", month: "short" })} `;
   const place = kind === "slow-request" ? ["Traffic", { tab: "traffic" }] : text.startsWith("the alarm NOSPACE") && ["Space", {}];
   return h("li", { class: TONES[severity], "data-key": `${at} ${kind}` },
-    h("time.muted", { datetime: date.toISOString() }, day, clock(at)),
+    h("time.muted", { datetime: new Date(at).toISOString() }, instant(at)),
     h("span.kind", h("span.dot", { role: "img", "aria-label": severity }), KINDS[kind] ?? kind),
     h("div.grow", h("span.bytes", text.replace(/^(the|member) /, (word) => word[0].toUpperCase() + word.slice(1))),
       more > 0 && h("button.link", { onclick: () => open(kind) }, `and ${count(more)} more`),

@@ -3,7 +3,7 @@
 import { toBase64 } from "../../lib/bytes.js";
 import { toastError } from "../../lib/dialog.js";
 import { h, patch } from "../../lib/dom.js";
-import { clock, count, size, UNKNOWN } from "../../lib/format.js";
+import { count, instant, size, UNKNOWN } from "../../lib/format.js";
 import { freshness } from "../../lib/freshness.js";
 import { icon } from "../../lib/icons.js";
 import { href } from "../../lib/router.js";
@@ -62,7 +62,7 @@ function changes(place, live) {
     { title: "Change", cell: ({ kind }) => badge(TONES[kind], kind) },
     { title: "Key", class: "mono", cell: ({ key }) => h("a.clip", { href: place.keyHref(key) }, visible(key, { bytesMax: 200 })) },
     { title: "Revision", class: "number wide-only", cell: ({ revision }) => count(revision) },
-    { title: "Seen at", class: "number muted", cell: ({ at }) => clock(at) },
+    { title: "Seen at", class: "muted", cell: ({ at }) => instant(at) },
   ];
   return table(columns, live.changes, ({ key, revision }) => `${revision} ${toBase64(key)}`);
 }

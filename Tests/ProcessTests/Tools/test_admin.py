@@ -12,6 +12,7 @@ import types
 import pytest
 
 from etcdtest import paths, utl
+from etcdtest.cluster import Member
 from etcdtest.faultycalls import WindowsRenames
 from etcdtest.pair import http
 from etcdtest.rpc import watch
@@ -145,6 +146,50 @@ def test_a_member_that_runs_on_another_folder_is_not_replaced(admin, three, tmp_
     assert {one.ID for one in three.any().call("MemberList").members} == ids
     assert len(three.running()) == 3
     assert admin("kept").stdout == ""
+
+
+@pytest.mark.parametrize("asked_at", ["peer URL", "endpoint"])
+def test_a_cluster_is_not_restored_into_a_folder_that_its_member_does_not_use(clusters, tmp_path, asked_at):
+    """In single.yml, the member's peer URL is localhost, which etcd-admin does not reach from its own container."""
+    cluster = clusters("ours", start=False)
+    only = cluster.members[0]
+    if asked_at == "endpoint":
+        only.peer_listen_port = free_port()
+    admin = Admin(cluster.start(), tmp_path)
+    snapshot = admin.save(only)
+    (tmp_path / "unused").mkdir()
+    (tmp_path / "members/m1").symlink_to(tmp_path / "unused")
+    endpoints = [f"--endpoints=127.0.0.1:{free_port()}"] * (asked_at == "peer URL")
+    assert f"does not use {tmp_path}/members/m1" in admin(*endpoints, "restore", snapshot, code=1).stderr
+    assert only.running() and not (tmp_path / "unused/member").exists()
+    # A member of the same name at another address belongs to another machine.
+    assert "No member had data here" in admin(f"--founders=m1=http://127.0.0.1:{free_port()}", "restore", snapshot).stdout
+
+
+def test_a_single_member_on_another_folder_is_found_without_its_password(clusters, tmp_path):
+    cluster = clusters("ours", start=False, flags=["--bcrypt-cost=4"])
+    cluster.members[0].environment = {"ETCD_ROOT_PASSWORD": "secret"}
+    cluster.members[0].initial_cluster = f"m1={cluster.members[0].peer_url}"
+    cluster.members[0].start()
+    admin = Admin(cluster, tmp_path)
+    (tmp_path / "members/m1").symlink_to(tmp_path)
+    admin("--user=root:secret", "save", tmp_path / "backup.db")
+    for login in ([], ["--user=root:wrong"]):
+        done = admin(*login, f"--founders=m1=http://localhost:{free_port()}", "restore", tmp_path / "backup.db", code=1)
+        assert "does not use" in done.stderr
+
+
+def test_a_waiting_member_does_not_keep_a_cluster_from_being_restored(clusters, tmp_path):
+    cluster = clusters("ours")
+    admin, waiting = Admin(cluster, tmp_path), Member(cluster, "ours", "waiting")
+    waiting.initial_cluster, waiting.state = f"m1={cluster.any().peer_url},waiting={waiting.peer_url}", "existing"
+    waiting.flags.append("--join-when-added")
+    admin.joiners.append(waiting)
+    cluster.members.append(waiting)
+    waiting.data.mkdir()
+    waiting.spawn()
+    until(lambda: "waits until it is added" in waiting.log(), waiting.log)
+    assert "Restored m1" in admin("restore", admin.save(admin.founders[0])).stdout
 
 
 def test_one_member_goes_on_from_a_snapshot_that_does_not_know_the_leader(admin, three):

@@ -34,8 +34,8 @@ enum ClusterRestore {
                 .string("initial-cluster-token", "cluster token; defaults to the token in the members' environment variables, or etcd-cluster"),
                 .int(
                     "bump-revision",
-                    "add this to the snapshot's revision; 0 keeps the history. By default, the revision exceeds that of the snapshot and of the "
-                        + "replaced data by 1000000000"),
+                    "add this to the snapshot's revision; 0 keeps the history. By default, the revision exceeds the revisions of the "
+                        + "snapshot, the replaced data and the kept copies by 1000000000"),
                 .bool("keep-members", "keep the current voters and learners, as the logs in --data-dirs list them"),
                 .strings("without", default: "", "with one member on each machine, the names of members that are permanently lost"),
                 skipHashCheck,
@@ -57,6 +57,7 @@ enum ClusterRestore {
         let directories = try admin.directories()
         let hadData = directories.hasData
         let replacement = try offline { () throws(ToolError) in try RestoreInterruption.replacement(directories, directories.names) }
+        try VolumeCheck(admin: admin, replacement: replacement).run()
         let members: RestoredMembers = try offline { () throws(ToolError) in
             if keepsMembers, let current = try currentMembers(admin, directories) { return current }
             return try RestoredMembers(founders: admin.founders, joiners: admin.joiners, replacement: replacement)

@@ -36,8 +36,9 @@ enum KeptCommands {
             return []
         }
         let directories = try admin.directories()
+        let replacement = try offline { () throws(ToolError) in try RestoreInterruption.replacement(directories, directories.names) }
+        try VolumeCheck(admin: admin, replacement: replacement).run()
         return try offline { () throws(ToolError) in
-            let replacement = try RestoreInterruption.replacement(directories, directories.names)
             try replacement.prepare(kept: name, founders: admin.founders.map(\.name))
             try replacement.stopMembers(timeout: admin.wait)
             RestoreInterruption.enter(.replacing)

@@ -1,13 +1,16 @@
 """By default, a restored cluster uses no revision a second time."""
 
+import json
+
 import pytest
 
 from etcdtest import paths, utl
+from etcdtest.machines import Machines
 from etcdtest.rpc import Client
 from etcdtest.server import Server
 from etcdtest.utl import snapshot  # noqa: F401
 from etcdtest.waiting import until
-from test_admin import Admin
+from test_admin import Admin, kept_name
 from test_different_data import days, restore  # noqa: F401
 
 BUMP = 1_000_000_000
@@ -41,8 +44,40 @@ def test_etcd_admin_exceeds_the_cluster_that_it_replaces(three, tmp_path):
         replaced = revision(three.any())
         admin("restore", saved)
         admin.restart(*three.members)
-        assert revision(three.any()) > replaced + BUMP // 2
+        assert revision(three.any()) == replaced + BUMP
         assert three.any().get(b"k") == b"saved"
+
+
+def test_etcd_admin_exceeds_a_restore_that_was_undone(clusters, tmp_path):
+    cluster = clusters("ours")
+    admin, only = Admin(cluster, tmp_path), cluster.any()
+    saved = admin.save(only)
+    done = admin("restore", saved)
+    assert "Locks and leases return to their holders" in done.stderr
+    admin.restart(only)
+    seen = only.put(b"k").header.revision
+    admin("put-back", kept_name(done))
+    admin.restart(only)
+    admin("restore", saved)
+    admin.restart(only)
+    assert revision(only) == seen + BUMP
+
+
+def test_a_restore_on_a_machine_without_data_exceeds_the_other_machines(tmp_path):
+    def present(machine):
+        return json.loads(machine.ctl("get", "key", "-w", "json"))["header"]["revision"]
+
+    with Machines(tmp_path) as site:
+        first, *others = machines = site.found(3)
+        first.admin("save", "backup.db")
+        others[0].ctl("put", "key", "later")
+        seen = present(others[0])
+        first.lose("member")
+        first.admin("restore", "backup.db")
+        first.start()
+        for machine in others:
+            machine.admin("join")
+        assert [present(machine.start()) for machine in machines] == [seen + BUMP] * 3
 
 
 @pytest.mark.parametrize(("own", "others"), [(None, 0), (0, 1000), (None, 2 * BUMP)])

@@ -11,9 +11,12 @@ struct RestorePlan {
 
     static let flags: [CommandFlag] = [.bool("dry-run", "show the plan, and change nothing"), AdminContext.yesFlag]
 
+    private static let locksNote: String =
+        "Locks and leases return to their holders in the restored data. Stop the applications that hold locks now, or two may act as the holder."
+
     /// Returns false after a dry run. A script is not asked. `restored`: nil if that cannot be read yet.
     func approve(_ restored: StoredAmount?, _ command: CommandContext) throws(ExitError) -> Bool {
-        Terminal.error("Plan:\n" + ([loss(restored)] + steps).map { "  \($0)\n" }.joined())
+        Terminal.error("Plan:\n" + ([loss(restored), Self.locksNote] + steps).map { "  \($0)\n" }.joined())
         guard !command.bool("dry-run") else {
             Terminal.print("This was a dry run. Nothing was changed\n")
             return false

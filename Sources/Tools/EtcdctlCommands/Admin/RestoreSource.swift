@@ -15,7 +15,7 @@ struct RestoreSource {
     let label: String
     /// Nil for a backup location.
     let path: String?
-    /// Nil: the default, which also exceeds the replaced data.
+    /// Nil: the default, which also exceeds the plan's revision, the replaced data and the kept copies.
     private let revisionBump: UInt64?
     private let command: CommandContext
 
@@ -69,7 +69,7 @@ struct RestoreSource {
                     takesUncommitted: command.bool("with-uncommitted"), replaces: replaces, isApproved: isApproved)
             }
         }
-        var knownRevision: Int64 { revisionBump == nil ? replacement.directories.knownRevision : 0 }
+        var knownRevision: Int64 { revisionBump == nil ? max(plan.present?.revision ?? 0, replacement.directories.knownRevision) : 0 }
         if let path, isOwnData(replacement.directories) {
             guard try plan.approve(own ?? StoredAmount(directory: path), command) else { return false }
             try stop()
@@ -85,7 +85,7 @@ struct RestoreSource {
         }
         guard try approval.get() else { return false }
         try stop()
-        // The revision of a member is known only once it has stopped.
+        // A member that has not answered for the plan shows its revision only once it has stopped.
         let found: Int64 = knownRevision
         guard found - assumed > SnapshotRestore.defaultRevisionBump / 2 else { return true }
         try offline { () throws(ToolError) in try replacement.discardPrepared() }

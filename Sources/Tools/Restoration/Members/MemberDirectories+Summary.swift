@@ -23,11 +23,12 @@ extension DataSummary {
 }
 
 extension MemberDirectories {
-    /// The highest revision that a member is known to have reached. A running member shows only the revision with which its history began.
+    /// The highest revision in the members' data and in their kept copies. A running member shows only the revision with which its history began.
     package var knownRevision: Int64 {
-        let revisions: [Int64] = names.flatMap { name -> [Int64] in
-            let origin: Origin? = (try? Files.read(path(name) + "/member/origin", bytesMax: 256)).flatMap { Origin(text: $0.string) }
-            let stored: StoredKeys? = try? StoredKeys(StoredFiles(path(name), logFlag: nil), identityPath: nil, appliesLog: false)
+        let copies: [String] = kept.flatMap { copy in copy.members.map { keptData($0, copy.name) } }
+        let revisions: [Int64] = (names.map { path($0) + "/member" } + copies).flatMap { folder -> [Int64] in
+            let origin: Origin? = (try? Files.read(folder + "/origin", bytesMax: 256)).flatMap { Origin(text: $0.string) }
+            let stored: StoredKeys? = try? StoredKeys(StoredFiles(folder, logFlag: nil), identityPath: nil, appliesLog: false)
             return [origin?.revision ?? 0, stored?.revision ?? 0]
         }
         return revisions.max() ?? 0

@@ -35,10 +35,12 @@ struct MachineRestore {
         try checkNoRestoreIsWaiting(answers)
         let lost: [String] = admin.command.invocation.list("without")
         let hasCredentials: Bool = machine.settings.credentials != nil
-        let members: RestoredMembers = try restoredMembers(keepsCurrent: keepsMembers || hasCredentials || !lost.isEmpty, answers, without: lost)
+        let isSurvivor: Bool = source.isOwnData(replacement.directories)
+        let members: RestoredMembers = try restoredMembers(
+            keepsCurrent: keepsMembers || hasCredentials || !lost.isEmpty, answers, without: lost, isSurvivor: isSurvivor)
         func check(_ answers: [PeerSurvey.Answer]) throws(ExitError) {
             try checkNobodyIsLeftRunning(outside: members, answers)
-            if source.isOwnData(replacement.directories) { try checkMajorityIsLost(answers) }
+            if isSurvivor { try checkMajorityIsLost(answers) }
         }
         try check(answers)
         let view: ReplacedCluster = .init(machine, replacement.directories, answers)
@@ -114,7 +116,10 @@ struct MachineRestore {
                 + "restore-member \(machine.name). If those members have lost their data, stop them first")
     }
 
-    private func restoredMembers(keepsCurrent: Bool, _ answers: [PeerSurvey.Answer], without lost: [String]) throws(ExitError) -> RestoredMembers {
+    /// `isSurvivor`: the data comes from this machine's member.
+    private func restoredMembers(
+        keepsCurrent: Bool, _ answers: [PeerSurvey.Answer], without lost: [String], isSurvivor: Bool
+    ) throws(ExitError) -> RestoredMembers {
         var members = RestoredMembers(voters: machine.settings.initialCluster)
         var origin: String = machine.settings.credentials.map { $0.path + "/members" } ?? "ETCD_INITIAL_CLUSTER"
         if keepsCurrent, let listed = currentMembers(answers) {
@@ -128,10 +133,12 @@ struct MachineRestore {
             let others: String = members.names.filter { $0 != machine.name }.joined(separator: ", ")
             throw .refusal("--without has \(GoText.quote(unknown)), which is none of the other members: \(others)")
         }
-        // The survivor may be a learner.
-        if machine.settings.credentials != nil, let place = members.learners.firstIndex(where: { $0.name == machine.name }) {
+        // The survivor may be a learner, or may have been removed.
+        if isSurvivor || machine.settings.credentials != nil, let place = members.learners.firstIndex(where: { $0.name == machine.name }) {
             members.voters.append(members.learners.remove(at: place))
         }
+        let isAddressTaken: Bool = (members.voters + members.learners).flatMap(\.peerURLs).contains(where: machine.member.peerURLs.contains)
+        if isSurvivor, keepsCurrent, !isAddressTaken, !members.names.contains(machine.name) { members.voters.append(machine.member) }
         members = RestoredMembers(
             voters: members.voters.filter { !lost.contains($0.name) }, learners: members.learners.filter { !lost.contains($0.name) })
         let ownURLs: Set<TransportURL> = Set(machine.member.peerURLs)

@@ -96,7 +96,8 @@ extension Bootstrap {
     private func forceLog(_ found: inout FoundLog, _ wal: inout WALWriter, removed: Set<MemberID>) throws {
         let forced = try ForcedCluster(
             found.memberID, peerURLs: flags.advertisePeerURLs.map(\.text), configuration: found.snapshot?.configuration,
-            base: found.base.index, entries: found.entries, state: found.state, removed: removed, spareID: MemberID(Entropy.number() | 1))
+            base: found.base.index, entries: found.entries, state: found.state, removed: removed, spareID: MemberID(Entropy.number() | 1),
+            raisesRevision: flags.forceRaisesRevision)
         found.entries += forced.added
         found.state = forced.state
         if forced.me == found.memberID {

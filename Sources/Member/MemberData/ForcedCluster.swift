@@ -16,10 +16,10 @@ struct ForcedCluster: Equatable {
     let added: [Entry]
     let state: HardState
 
-    /// `removed`: as the database has them.
+    /// `removed`: as the database has them. `raisesRevision`: the last entry makes the revision leap, which upstream members cannot follow.
     init(
         _ former: MemberID, peerURLs: [String], configuration: ConfState?, base: LogIndex, entries: [Entry], state: HardState,
-        removed: Set<MemberID> = [], spareID: MemberID = .zero
+        removed: Set<MemberID> = [], spareID: MemberID = .zero, raisesRevision: Bool = false
     ) throws(StartError) {
         var isRemoved = removed.contains(former)
         var voters = Set(configuration?.voters ?? [])
@@ -62,6 +62,8 @@ struct ForcedCluster: Equatable {
         if isRemoved {
             changes.append(ConfigurationChange([.init(.updateMember, me)], context: Bytes(MemberRecord(id: me, name: "", peerURLs: peerURLs).json)))
         }
+        // Members that join later replay the log, so the leap has to be an entry. It is a takeover without a site, by the only member.
+        if raisesRevision { changes.append(ConfigurationChange(takeover: Sitepb.Takeover.with { $0.voters = [me.rawValue] }.encoded())) }
         let term = max(state.term, Term(1))
         let last = max(entries.last?.index ?? base, state.commit)
         added = changes.enumerated().map { position, change in

@@ -63,6 +63,8 @@ package struct EtcdConfiguration: Sendable {
     /// Nil: this is a member.
     package var proxy: ProxyRole?
     package var forceNewCluster = false
+    /// A forced start also raises the revision. No flag sets this: a pod decides it (`PodRules.forceRaisesRevision`).
+    package var forceRaisesRevision: Bool = false
     package var strictReconfigurationCheck = true
     package var maxLearners = 1
     package var disarmsSpaceAlarm = true

@@ -15,6 +15,8 @@ def test_a_minority_is_replaced_and_a_majority_needs_a_value_that_counts_once(et
     first = etcd.name
     etcd.lose_majority(0, 2)
     etcd.settle()
+    etcd.client.await_writes()
+    assert etcd.client.revision > 10**12
     etcd.lose_volumes(1, 2)
     etcd.await_event(1, f"recovery.lostCluster={etcd.name}")
     assert etcd.name != first and etcd.name in etcd.kubectl("describe", "pod", "etcd-1")

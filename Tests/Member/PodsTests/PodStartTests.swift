@@ -60,6 +60,29 @@ struct PodStartTests {
         #expect(scene.state.request == nil)
     }
 
+    @Test func `a survivor raises the revision unless it has all writes or was forced by the flag`() {
+        func raises(_ start: PodScene, _ number: Int) -> Bool? {
+            var scene = start
+            guard scene.step(number) == .start(.forced), let pod = scene.pods[number] else { return nil }
+            return PodRules(set: scene.state, own: pod).forceRaisesRevision
+        }
+        var lost = PodScene(logs: [nil, nil, 7])
+        lost.request(.lostCluster)
+        #expect(raises(lost, 2) == true)
+        _ = lost.step(2)
+        lost.state.annotations = [:]
+        #expect(raises(lost, 2) == true, "the request was withdrawn after the survivor was chosen")
+
+        var flagged = PodScene(logs: [nil, nil, 7])
+        flagged.pods[2]?.hasForceFlag = true
+        #expect(raises(flagged, 2) == false)
+
+        var smaller = PodScene(logs: [8, 8, 8])
+        smaller.state.replicas = 1
+        smaller.state.pods = smaller.state.pods.filter { $0.key == 0 }
+        #expect(raises(smaller, 0) == false)
+    }
+
     @Test func `a cluster is given up only if most of its volumes are lost`() {
         var scene = PodScene(logs: [5, 5, nil])
         scene.request(.startEmpty)

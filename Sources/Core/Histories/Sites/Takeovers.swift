@@ -4,6 +4,9 @@ extension Sitepb.Takeover {
     /// Whether both stand for the same log entry.
     package func isSame(as other: Self) -> Bool { term == other.term && sharedIndex == other.sharedIndex && voters == other.voters }
 
+    /// Whether a forced start has written it to raise the revision (`ForcedCluster`). No site is involved in such a takeover.
+    package var onlyRaisesRevision: Bool { site.isEmpty && shutOut.isEmpty && voters.count == 1 }
+
     /// Sites that know different members may have the same rank.
     fileprivate func prevails(over other: Self?) -> Bool {
         other.map { revision != $0.revision ? revision > $0.revision : $0.voters.lexicographicallyPrecedes(voters) } ?? true

@@ -74,7 +74,10 @@ extension Replica {
 
     /// For each entry that is applied while the history is provisional.
     mutating func noteInProvisionalHistory(_ entry: Entry, _ outcome: EntryOutcome, into effects: inout Effects) {
-        carryOut(history.note(entry, outcome, revision: state.store.currentRevision, isFenced: status.isFenced), into: &effects)
+        var revision: Int64 = state.store.currentRevision
+        // The leap of a forced start changes no key, and the earlier history has not reached its revision.
+        if let leap = state.takeovers.last, leap.onlyRaisesRevision, leap.revision == revision { revision = leap.sharedRevision }
+        carryOut(history.note(entry, outcome, revision: revision, isFenced: status.isFenced), into: &effects)
     }
 
     /// `etcdctl cluster keep`

@@ -152,7 +152,7 @@ package struct SiteTracking {
     package mutating func refresh(_ membership: Membership, version: UInt64, applied: [Sitepb.Takeover], joined: [MemberRecord]) {
         self.membership = membership
         membershipVersion = version
-        self.applied = applied
+        self.applied = applied.filter { !$0.onlyRaisesRevision }
         self.joined = joined
         update()
     }

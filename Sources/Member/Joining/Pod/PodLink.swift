@@ -151,10 +151,11 @@ extension PodLink: PodMember {
         Identity.cluster(founders: [Identity.member(peerURLs: [peerURL.text], token: token)])
     }
 
-    package func start(_ start: PodStart, peers: [TransportURL], tls: PeerTLS) {
+    package func start(_ start: PodStart, peers: [TransportURL], tls: PeerTLS, forceRaisesRevision: Bool) {
         let started: PodSettings = settings.using(tls)
         var admitted: EtcdConfiguration = flags.withGeneratedCertificates(started)
         if start != .asConfigured { admitted.forceNewCluster = start == .forced }
+        admitted.forceRaisesRevision = forceRaisesRevision
         switch start {
         case .asConfigured:
             var running: EtcdConfiguration.RunningCluster = cluster

@@ -348,10 +348,7 @@ def test_entries_that_were_not_committed_and_which_of_them_a_forced_cluster_keep
     assert report("log", later, "--from", last)["entries"] == [*entries[:2], entries[4]]
     found = report("inspect", "newest", source.data, longer, later)
     kept = [member["kept_index"] - last for member in found["members"]]
-    if database(source.data).name == "lmdb":
-        assert (kept, found["newest"], found["warnings"]) == ([0, 3, 2], str(later), [])
-    else:
-        assert kept == [0, 0, 0] and "Go's etcd drops" in found["warnings"][0]
+    assert (kept, found["newest"], found["warnings"]) == ([0, 3, 2], str(later), [])
 
 
 def test_damaged_and_cut_files_are_errors(source, tmp_path):
@@ -460,12 +457,11 @@ def test_a_learner_may_be_the_newest_and_a_removed_member_is_named(clusters, kin
     found = report("inspect", "newest", removed.data, learner.data, voter.data)
     assert [member["role"] for member in found["members"]] == ["removed", "learner", "voter"] and found["newest"] == str(voter.data)
     done = utl("inspect", "newest", older, removed.data, learner.data)
-    if kind == "ours":
-        assert done.stdout.endswith(f"Use --force-new-cluster on {learner.data}\n") and not done.stderr
-        learner.flags.append("--force-new-cluster")
-        assert learner.start().get(b"late") == b"2"
-    else:
-        assert f"on {learner.data}, but not with Go's etcd" in done.stdout and f"The newest of the others is {older}\n" in done.stderr
+    assert done.stdout.endswith(f"Restore the cluster from {learner.data}\n") and not done.stderr
+    with Server(paths.OURS) as restored:
+        restore(paths.OUR_UTL, learner.data, restored)
+        with contextlib.closing(Client(restored.start().address)) as client:
+            assert client.call("Range", key=b"late").kvs[0].value == b"2"
 
 
 def test_members_of_different_clusters_are_not_compared(source, stopped):

@@ -6,7 +6,7 @@ import TextFormats
 /// `etcdutl inspect newest`: which stopped member a new cluster should be made of. `Survivor` has the rules.
 enum NewestCommand {
     static let command = Command(
-        "newest", arguments: "<directory>...", "Find the stopped member with the newest data, to use with --force-new-cluster",
+        "newest", arguments: "<directory>...", "Find the stopped member with the newest data, to restore the cluster from it",
         text: """
             The command compares the logs, not the revisions, because a database may be behind its log. Members of different
             clusters are rejected. A member with damaged files is never chosen, but a warning is printed if it has more data than
@@ -31,14 +31,16 @@ enum NewestCommand {
         warnings.forEach(InspectionCall.warn)
         guard let best else { throw ToolError("no cluster should be made of any of these; restore a backup, or see etcdutl snapshot salvage") }
         guard call.format != .json else { return }
-        let path = ReportCell.name(best.path).text + (best.needsTakeover ? ", but not with Go's etcd: see the warning" : "")
-        StandardStreams.outputLine(call.format == .fields ? "\"newest\" : \(GoText.quote(best.path))" : "Use --force-new-cluster on \(path)")
+        let path = ReportCell.name(best.path).text
+        StandardStreams.outputLine(call.format == .fields ? "\"newest\" : \(GoText.quote(best.path))" : "Restore the cluster from \(path)")
     }
 
     private static func cells(_ member: Survivor) -> [ReportCell] {
-        let indexes = [member.appliedIndex, member.log.state.commit, member.log.lastIndex, member.keptIndex].map { ReportCell.unsigned($0.rawValue) }
+        let indexes = [member.appliedIndex, member.log.state.commit, member.log.lastIndex, member.log.lastIndex].map {
+            ReportCell.unsigned($0.rawValue)
+        }
         let identity: [ReportCell] = [.name(member.path), .text(member.log.member.hex), .name(member.name), .text(member.role.rawValue)]
-        return identity + [member.revision.map { .number($0) } ?? .none] + indexes + [.unsigned(member.keptTerm.rawValue)]
+        return identity + [member.revision.map { .number($0) } ?? .none] + indexes + [.unsigned(member.lastTerm.rawValue)]
     }
 
     private static func obstacle(of member: Survivor, beside best: Survivor?) -> String? {
@@ -47,24 +49,10 @@ enum NewestCommand {
     }
 
     private static func cautions(about best: Survivor, among members: [Survivor]) -> [String] {
-        var cautions: [String] = []
-        let ours = "etcd-swift, which can import an upstream member's directory,"
-        if best.needsTakeover {
-            let others = members.filter { !$0.needsTakeover }
-            let next = Survivor.best(of: others).map { ". The newest of the others is \(others[$0].path)" } ?? ""
-            cautions.append("\(best.path) is not a voter, and upstream etcd cannot make a cluster of it; \(ours) can\(next)")
-        }
-        for member in members where member.isGo && member.obstacle == nil && member.log.lastIndex > max(member.keptIndex, best.keptIndex) {
-            cautions.append(
-                "\(member.path) has entries up to \(member.log.lastIndex), which clients may have seen acknowledged. Go's etcd drops those after "
-                    + "\(member.keptIndex); \(ours) keeps them")
-        }
         // Every committed entry is on a majority of the voters.
         let missing = best.voters.filter { id in !members.contains { $0.log.member == id && $0.obstacle == nil } }
-        if missing.count > best.voters.count / 2 {
-            let ids = missing.map(\.hex).joined(separator: ", ")
-            cautions.append("most voters were not compared (\(ids)), and may have acknowledged changes that these members lack")
-        }
-        return cautions
+        guard missing.count > best.voters.count / 2 else { return [] }
+        let ids = missing.map(\.hex).joined(separator: ", ")
+        return ["most voters were not compared (\(ids)), and may have acknowledged changes that these members lack"]
     }
 }

@@ -6,11 +6,10 @@ import Histories
 import Membership
 import Storage
 
-/// A stopped member as a candidate for `--force-new-cluster`: what the flag would keep of it, and what speaks against it.
+/// A stopped member as the source of a restore: how new its log is, and what speaks against it.
 ///
-/// Our member keeps its whole log (`ForcedCluster`). A Go member drops the entries that it does not know to be committed. Of what is kept, the log
-/// with the later last term is the newer one, and with the same term the longer one (Raft §5.4.1). The members, the alarms and the revision
-/// are read after the kept entries have been applied to a copy of the database.
+/// A restore applies the whole log. The log with the later last term is the newer one, and with the same term the longer one (Raft §5.4.1). The
+/// members, the alarms and the revision are read after the log has been applied to a copy of the database.
 package struct Survivor {
     package enum Role: String { case voter, learner, removed, unknown }
 
@@ -22,7 +21,6 @@ package struct Survivor {
     package private(set) var appliedIndex = LogIndex.zero
     /// The voters that it lists.
     package private(set) var voters: [MemberID] = []
-    package let isGo: Bool
     /// Why no cluster should be made of it.
     package private(set) var obstacle: String?
     private let origin: Origin?
@@ -35,10 +33,9 @@ package struct Survivor {
         path = files.path
         let folder = files.member ?? path
         log = try LogSurvey(files.requireLog(), from: (try? SnapFiles(folder + "/snap").names())?.last?.index ?? .zero)
-        isGo = files.database.map { $0.hasSuffix("/db") } ?? (Files.stamp(folder + "/layout") == nil)
         origin = (try? Files.read(folder + "/origin", bytesMax: 256)).flatMap { Origin(text: $0.string) }
         var kept: StoredFiles = files
-        kept.takesUncommitted = !isGo
+        kept.takesUncommitted = true
         var findings: LogFindings = LogFindings()
         do {
             let keys: StoredKeys = try StoredKeys(kept, identityPath: nil)
@@ -82,14 +79,9 @@ package struct Survivor {
         }
     }
 
-    /// Go's etcd cannot make a cluster of it.
-    package var needsTakeover: Bool { isGo && (role == .learner || role == .removed) }
+    package var lastTerm: Term { log.term(at: log.lastIndex) }
 
-    /// The last entry that the new cluster has.
-    package var keptIndex: LogIndex { isGo ? min(log.lastIndex, max(log.state.commit, appliedIndex)) : log.lastIndex }
-    package var keptTerm: Term { log.term(at: keptIndex) }
-
-    package func isNewer(than other: Survivor) -> Bool { (keptTerm, keptIndex) > (other.keptTerm, other.keptIndex) }
+    package func isNewer(than other: Survivor) -> Bool { (lastTerm, log.lastIndex) > (other.lastTerm, other.log.lastIndex) }
 
     /// The newest without an obstacle. Among equals a voter, and then the first.
     package static func best(of members: [Survivor]) -> Int? {

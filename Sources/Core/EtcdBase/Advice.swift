@@ -4,6 +4,11 @@ package enum Advice {
     package static let keepData =
         "Keep the old data directory until the new member has caught up: if no other member is healthy, it may hold the last copy of the data"
 
+    /// Makes a cluster of one member's data. Unlike a forced start, a restore raises the revision.
+    package static let restoreFromMember: String =
+        "restore the cluster from this member's data directory: with etcd-admin restore if that manages the member, and otherwise with etcdutl "
+        + "snapshot restore (docs/guide/recovery.md, \"A majority is lost\")"
+
     package static let replacedBySpare =
         "this member was silent for longer than --spare-after, so the cluster has removed it and a spare has taken its place. To use this machine "
         + "again, add it as a learner with an empty data directory and --wal-dir; it can be the next spare"

@@ -442,7 +442,7 @@ package final class Member {
         }
         logger.warn(
             "this data directory cannot run in its cluster again. Remove it only if that cluster is healthy: otherwise it may hold the last copy "
-                + "of the data, from which --force-new-cluster can create a new cluster", ["data-dir": .string(flags.dataDirectory)])
+                + "of the data. In that case, \(Advice.restoreFromMember)", ["data-dir": .string(flags.dataDirectory)])
     }
 
     private func rejoin() {

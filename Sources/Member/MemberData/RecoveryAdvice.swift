@@ -4,7 +4,7 @@ import EtcdSystem
 import MemberFlags
 import Service
 
-/// The commands that make a new cluster of one, with this member's names and paths filled in. None of them changes its files.
+/// The commands that make a new cluster, with this member's names and paths filled in. All of them keep its files.
 package struct RecoveryAdvice {
     let flags: EtcdConfiguration
 
@@ -30,11 +30,17 @@ package struct RecoveryAdvice {
         guard Array(error.description.utf8).contains(Array(Advice.replaceMember.utf8)),
             ["lmdb", "db"].contains(where: { Files.stamp("\(flags.dataDirectory)/member/snap/\($0)") != nil })
         else { return error }
-        let source: String = "\(Self.word(flags.dataDirectory))\(log("from-wal-dir"))"
         return StartError(
             error.description + (error.description.hasSuffix(".") ? "" : ".")
                 + " Without other members and without a backup, recover from this member's database and what is left of its log: "
-                + "\(restore(source))")
+                + restoreFromOwnData)
+    }
+
+    /// `etcd-admin` manages the members of our Compose files and of a cluster that `init` has founded, unless their log is in another directory.
+    private var restoreFromOwnData: String {
+        let admin: String? = ComposeEnvironment()?.adminCommand ?? (flags.credentials == nil ? nil : "etcd-admin")
+        guard let admin, flags.walDirectory == nil else { return restore(Self.word(flags.dataDirectory) + log("from-wal-dir")) }
+        return "\(admin) restore --keep-members /members/\(Self.word(flags.name))"
     }
 
     /// In a cluster of our Compose files, adds the command that replaces this member to a refusal that advises a replacement.

@@ -38,7 +38,7 @@ extension Diagnosis {
         let evidence = "it was started with --force-new-cluster and the cluster has 1 voter, whose failure stops the cluster"
         let cure =
             "Make sure that the former members stay stopped, and remove that setting. Then add members with empty data directories. "
-            + "See docs/guide/recovery.md, \"Force a new cluster\"."
+            + "See docs/reference/recovery-details.md, \"Forced starts\"."
         findings.append(Finding(.forcedCluster, .warning, [only.id], evidence, cure: cure))
     }
 
@@ -70,7 +70,7 @@ extension Diagnosis {
             : "Start the missing members with their data; if they are running, check their peer "
                 + "ports and certificates. No acknowledged write is lost that way. "
                 + (sites.standbys.isEmpty
-                    ? "Force a new cluster only if a majority can never come back."
+                    ? "Only if a majority can never come back, restore the cluster from the data directory of a surviving member."
                     : "If their site is lost, force a failover to the standby (docs/reference/sites.md).")
         let evidence = effect + missing.map { "; \($0.label): \(silence(of: $0))" }.joined()
         let commands = missing.flatMap(self.commands(toStart:)) + ["etcdctl cluster status"]

@@ -1,3 +1,4 @@
+import EtcdBase
 import EtcdWire
 import TextFormats
 
@@ -15,11 +16,11 @@ extension Diagnosis {
         for member in facts.fenced {
             // Without the role root, it is not known whether the member would refuse.
             let canBeKept: Bool = member.otherSide != nil || member.state == nil
-            let force: String =
+            let restore: String =
                 member.onlyWaits
-                ? "wait until this member resumes. If the members with its data are not a majority, start one of them with --force-new-cluster"
-                : "start one of the fenced members with --force-new-cluster"
-            let keepOwn: String = canBeKept ? "run `etcdctl --endpoints=\(member.endpoint) cluster keep`. You need not restart any member" : force
+                ? "wait until this member resumes. If the members with its data are not a majority, stop them, and \(Advice.restoreFromMember)"
+                : "stop the fenced members. Then \(Advice.restoreFromMember)"
+            let keepOwn: String = canBeKept ? "run `etcdctl --endpoints=\(member.endpoint) cluster keep`. You need not restart any member" : restore
             let cure: String =
                 keepOther + "To use this member's data instead, stop the other history permanently, and \(keepOwn). See docs/reference/histories.md."
             let otherSide: [String] = member.otherSide ?? []

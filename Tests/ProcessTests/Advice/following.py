@@ -15,6 +15,8 @@ ALONE = {"heartbeat": 20, "election": 200}
 # For the members that a test adds to bring its state about. Otherwise each waits five seconds.
 LENIENT = "--strict-reconfig-check=false"
 DATA = {b"key/%02d" % number: b"the value number %02d" % number for number in range(30)}
+# What a restore adds to the revision.
+BUMP = 1_000_000_000
 # After these errors an operator repeats the command.
 TRANSIENT = "unhealthy cluster|not enough started members|timed out|deadline exceeded|no leader|leader changed"
 
@@ -160,6 +162,15 @@ def restore_by_hand(member: Member, command: str, source: pathlib.Path | str) ->
     member.data = member.directory / "restored"
     run(f"{command} {quoted(source)} --data-dir {quoted(member.data)} {identity(member)}", member)
     member.start()
+
+
+def restore_from_member(member: Member, message: str) -> None:
+    """For the advice that names both tools, and leaves the rest to the guide. All members have to be stopped."""
+    command = part(message, r"restore the cluster from this member's data directory: .*? and otherwise with (etcdutl snapshot restore)")
+    member.flags = [flag for flag in member.flags if flag != "--force-new-cluster"]
+    member.drop_client()
+    restore_by_hand(member, f"{command} --initial-cluster-token restore-1", member.data)
+    assert member.revision > BUMP
 
 
 def join_as_printed(member: Member, message: str, added: str) -> None:

@@ -108,10 +108,12 @@ def test_the_writes_before_the_damage_are_taken_from_the_log(clusters, damage):
 
 @pytest.mark.parametrize("count, flags", [(1, []), (1, SNAPSHOTS), pytest.param(3, [], marks=slow)], ids=["single", "snap files", "last of three"])
 def test_a_cut_log_is_forced_once(clusters, count, flags):
+    """No message advises it, but a cluster manager may do it."""
     last, *others = do.filled(clusters, count, apart=True, flags=flags).members
     for member in others:
         member.kill()
-    last.flags.append(part(damaged(last, cut), r"start once with (--[\w-]+)"))
+    assert "--force-new-cluster" not in damaged(last, cut)
+    last.flags.append("--force-new-cluster")
     do.check_serves(last.start())
     last.kill()
     last.flags.pop()

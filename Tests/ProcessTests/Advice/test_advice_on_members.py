@@ -7,8 +7,10 @@ from etcdtest import paths, utl
 from etcdtest.certificates import Authority, Security
 from etcdtest.cluster import Member
 from etcdtest.server import free_port
+from etcdtest.sites import Sites
 from etcdtest.waiting import until
 from following import DATA, part
+from test_histories import restore
 
 slow = pytest.mark.all_advice
 FORCE = "--force-new-cluster"
@@ -211,9 +213,54 @@ def test_a_fenced_member_goes_on_with_the_others(clusters, apart):
 
 def test_a_fenced_member_goes_on_with_its_own_data(clusters):
     victim, message = fenced(clusters)
-    assert part(message, r"stop all others, and start it with (--[\w-]+)") in victim.flags
     victim.cluster.stop()
-    do.check_serves(victim.start())
+    do.restore_from_member(victim, message)
+    do.check_serves(victim)
+
+
+def test_a_member_that_a_takeover_has_fenced_goes_on_with_its_own_data(clusters):
+    sites = Sites(clusters("ours", start=False), standbys=1).start()
+    (old,), (new,) = sites.east, sites.west
+    do.write(old, DATA)
+    sites.settle()
+    old.kill()
+    sites.take_over([new], "west")
+    new.put(b"west")
+    new.freeze()
+    old.flags.append(FORCE)
+    do.write(old.start(), later := {b"key/later": b"1"})
+    new.resume()
+    message = do.said(old, "this member is fenced and serves nothing")
+    assert "cluster keep" not in message
+    sites.cluster.stop()
+    do.restore_from_member(old, message)
+    do.check_serves(old, DATA | later)
+
+
+def test_a_minority_with_other_data_goes_on_alone(clusters):
+    cluster = do.filled(clusters, 3)
+    victim = cluster.members[0]
+    saved = do.backup(victim)
+    victim.kill()
+    restore(victim, saved)
+    victim.spawn()
+    until(lambda: victim.metric('etcd_swift_status{status="diverged"}') == 1, victim.log)
+    command = [paths.ETCDCTL, "--endpoints", victim.address, "cluster", "keep", "--dry-run"]
+    message = until(lambda: part(utl.run(*command, code=1).stderr, r"To keep its data, stop all members.*"), victim.log)
+    cluster.stop()
+    do.restore_from_member(victim, message)
+    do.check_serves(victim)
+
+
+def test_a_removed_member_has_the_last_copy(clusters):
+    cluster = do.filled(clusters, 3, flags=[do.LENIENT])
+    last, *others = cluster.members
+    do.run(f"etcdctl member remove {last.id:x}", *others)
+    assert last.wait_exit() == 0
+    cluster.stop()
+    last.peer_port = free_port()
+    do.restore_from_member(last, do.said(last, "it may hold the last copy"))
+    do.check_serves(last)
 
 
 def test_a_member_that_was_forced_beside_its_majority_goes_on_with_the_others(clusters):

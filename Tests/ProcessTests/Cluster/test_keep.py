@@ -193,17 +193,6 @@ def test_a_waiting_member_is_kept_while_its_peer_runs(clusters):
     assert second.get(b"k", serializable=True) == b"old"
 
 
-def test_a_minority_with_other_data_is_told_to_force(three, tmp_path):
-    first = three.members[0]
-    first.put(b"k", b"v")
-    snapshot = utl.save(first, tmp_path / "snapshot")
-    first.kill()
-    restore(first, snapshot)
-    first.spawn()
-    until(lambda: first.metric('etcd_swift_status{status="diverged"}') == 1, first.log)
-    until(lambda: FORCE in keep([first], "--dry-run", code=1), first.log)
-
-
 def test_members_that_wait_for_an_upstream_peer_of_another_revision_refuse_the_command(clusters, tmp_path):
     cluster = clusters("ours", "ours", "3.5.16")
     *restored, upstream = cluster.members
@@ -218,6 +207,7 @@ def test_members_that_wait_for_an_upstream_peer_of_another_revision_refuse_the_c
     assert "cannot be overruled" in keep(restored[:1], "--yes", code=1)
     [cure, *_] = until(lambda: [one["cure"] for one in findings(restored[:1]) if one["name"] == "fenced"], "the finding")
     assert "cluster keep" not in cure and "follow the advice there" in cure and "wait until this member resumes" in cure
+    assert "restore the cluster from this member's data directory" in cure and FORCE not in cure
     upstream.kill()
     check_serve(restored, b"saved")
 

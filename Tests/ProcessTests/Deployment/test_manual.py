@@ -72,8 +72,9 @@ SCENARIOS = {
         "failover.md#serving-learners-and-spares", voters(3), "failover.md#choose-the-election-timeout",
     ],
     "the majority is lost": [
-        *CLUSTER, ALL_HAVE_THE_KEY, crash("m2,m3"), "recovery.md#no-leader", "recovery.md#force-a-new-cluster", voters(1, "m1"),
-        "m1$ etcdctl put forced yes", "recovery-details.md#salvage-a-single-member", "m1$ etcdutl snapshot status salvaged.db",
+        *CLUSTER, ALL_HAVE_THE_KEY, crash("m2,m3"), "recovery.md#no-leader", "recovery.md#rebuild-with-etcdutl", voters(1, "m1"),
+        "m1$ etcdctl put rebuilt yes -w fields | grep -c '\"Revision\" : 1000000'\n1",
+        "recovery-details.md#salvage-a-single-member", "m1$ etcdutl snapshot status salvaged.db",
     ],
     "security": [
         *CLUSTER, "security.md#make-certificates", "security.md#tls-for-clients", "security.md#tls-between-members",

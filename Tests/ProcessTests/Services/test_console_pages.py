@@ -142,6 +142,7 @@ def test_the_page_follows_the_loss_of_the_leader_and_of_the_quorum_and_their_ret
     page.reload()
     expect(verdict(page)).to_have_text("No quorum")
     expect(region(page, "What to do")).to_contain_text("the term of the last entry decides")
+    expect(region(page, "What to do")).to_contain_text("restore the cluster from a survivor")
     expect(region(page, "What to do")).to_contain_text(f"No answer comes from {' and '.join(sorted([leader.name, other.name]))}.")
     expect(page.get_by_role("button", name="Add learner")).to_have_count(0)
 

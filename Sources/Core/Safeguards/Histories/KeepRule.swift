@@ -1,3 +1,4 @@
+import EtcdBase
 import EtcdWire
 import Histories
 import StateMachine
@@ -8,7 +9,7 @@ struct KeepRule {
     let own: MemberHistory
     let rivals: [Sitepb.Rival]
 
-    private static var forceAdvice: String { "To keep its data, stop all other members, and start it with --force-new-cluster" }
+    private static var restoreAdvice: String { "To keep its data, stop all members, and \(Advice.restoreFromMember)" }
 
     /// Throws unless the member would serve once the rivals are overruled.
     func checkOutcome(_ evidence: Evidence) throws(CallError) {
@@ -19,14 +20,14 @@ struct KeepRule {
         if facts.fence.isForGood {
             guard facts.applied >= facts.committed else { throw .site("this member is still applying its log; try again", mayPass: true) }
             // The member has applied its whole log, which only a single voter may do without asking its peers.
-            guard own.isOnlyVoter else { throw .site("this member cannot rejoin its peers. \(Self.forceAdvice)", mayPass: false) }
+            guard own.isOnlyVoter else { throw .site("this member cannot rejoin its peers. \(Self.restoreAdvice)", mayPass: false) }
         }
         switch evidence.verdict(overruling: rivals.marks) {
         case .goOn: break
         case .wait(.restoredDifferently):
-            let advice: String = "If other members have the same data, start them. Otherwise this member must continue alone. \(Self.forceAdvice)"
+            let advice: String = "If other members have the same data, start them. Otherwise this member must continue alone. \(Self.restoreAdvice)"
             throw .site("the running members with this data are not a majority. \(advice)", mayPass: false)
-        default: throw .site("this member's own peers reject it, as its log explains. \(Self.forceAdvice)", mayPass: false)
+        default: throw .site("this member's own peers reject it, as its log explains. \(Self.restoreAdvice)", mayPass: false)
         }
     }
 

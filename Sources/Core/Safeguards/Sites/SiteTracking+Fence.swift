@@ -119,8 +119,8 @@ extension SiteTracking {
             return output.errors.append(
                 "this member is fenced and serves nothing: \(memory.fencedBecause). Its data is kept. To keep the other members' data, replace "
                     + "this member: etcdctl member remove, etcdctl member add, then start it with an empty --data-dir and --wal-dir, and "
-                    + "--initial-cluster-state=existing. To keep this member's data, \(keeping)stop all others, and start it with "
-                    + "--force-new-cluster. See docs/reference/histories.md, \"A member is fenced\""
+                    + "--initial-cluster-state=existing. To keep this member's data, \(keeping)stop all members, and "
+                    + "\(Advice.restoreFromMember). See docs/reference/histories.md, \"A member is fenced\""
             )
         }
         let cause: String =

@@ -114,7 +114,7 @@ extension WALError.Problem: CustomStringConvertible {
             return "entries up to \(commit) are committed, but the log ends at \(last). " + Self.advice
         case .syncedRecordsMissing(let sequence, let offset):
             return "the log ends here, but it had been synced up to offset \(offset) of segment \(sequence): acknowledged entries are missing from "
-                + "the log. " + Self.advice + " To continue without those entries as the only member, start once with --force-new-cluster."
+                + "the log. " + Self.advice
         }
     }
 }

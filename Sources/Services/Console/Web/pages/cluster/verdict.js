@@ -16,30 +16,34 @@ const ALARMS = {
   CORRUPT: "The members hold different data. The doctor shows whose hash differs from the majority's: replace that member.",
 };
 
-/** How to start a member, and how to force a new cluster, by what runs the members. */
+/** How to start a member, and how to restore the cluster from a survivor, by what runs the members. */
 const RECOVERY = {
   systemd: {
     start: "systemctl start etcd",
-    force: [
-      "systemctl stop etcd",
-      ". /etc/default/etcd",
-      'cp -a "$ETCD_DATA_DIR" "$(mktemp -d /var/backups/etcd-old.XXXX)"',
-      "echo ETCD_FORCE_NEW_CLUSTER=true >> /etc/default/etcd",
-      "systemctl start etcd",
-      "sed -i /^ETCD_FORCE_NEW_CLUSTER/d /etc/default/etcd",
+    restore: [
+      "# NAME is the survivor's name.",
+      "etcd-admin restore --keep-members /members/NAME",
+      "systemctl enable --now etcd",
+      "# Then run on each other machine: etcd-admin join && systemctl enable --now etcd",
     ].join("\n"),
   },
   container: {
     start: "docker compose start    # without Compose: docker start CONTAINER",
-    force: [
+    restore: [
       "# With the Compose files of etcd-swift. NAME is the survivor's name.",
       "docker compose run --rm etcd-admin restore --keep-members /members/NAME",
       "docker compose up --detach --wait",
       "# With machine.yml, then run on each other machine: docker compose run --rm etcd-admin join",
-      "# With other containers: copy the survivor's data directory, and start it once with --force-new-cluster.",
+      "# With other containers: pass the survivor's data directory to etcdutl snapshot restore.",
     ].join("\n"),
   },
-  kubernetes: { start: "kubectl get pods    # then: kubectl describe pod POD" },
+  kubernetes: {
+    start: "kubectl get pods    # then: kubectl describe pod POD",
+    restore: [
+      "# With the Helm chart of etcd-swift. kubectl describe pod shows the cluster's NAME.",
+      "helm upgrade RELEASE CHART --reuse-values --wait --set recovery.lostCluster=NAME",
+    ].join("\n"),
+  },
 };
 
 /** @param {Cluster} cluster @param {boolean} isStale @returns {HTMLElement} */
@@ -90,10 +94,10 @@ export function sitesCard(cluster) {
   return cluster.site_notes && card({ title: "Sites" }, h("div.card-body.stack", cluster.site_notes.map((line) => h("p", line))));
 }
 
-/** The steps of docs/guide/recovery.md, "No leader" and "Force a new cluster". @param {Cluster} cluster @returns {HTMLElement} */
+/** The steps of docs/guide/recovery.md, "No leader" and "A majority is lost". @param {Cluster} cluster @returns {HTMLElement} */
 export function recoveryCard(cluster) {
   const missing = cluster.members.filter((member) => isVoter(member) && !answers(member));
-  const { start, force } = RECOVERY[processManager(cluster)] ?? {};
+  const { start, restore } = RECOVERY[processManager(cluster)] ?? {};
   const step = (title, ...content) => h("li", h("div.stack", h("p", h("strong", title), " ", content[0]), content.slice(1)));
   return card({ title: "What to do", note: "An election takes a few seconds. If this persists:" }, h("ol.recovery.card-body",
     step("Start the missing members with their data.",
@@ -101,13 +105,13 @@ export function recoveryCard(cluster) {
       start && commands(start)),
     step("If they are running, check the network between them:",
       "the peer port, their certificates, and NO_PROXY. The members that you see here may be the ones that are cut off."),
-    step("Only if a majority can never come back, force a new cluster.",
+    step("Only if a majority can never come back, restore the cluster from a survivor.",
       "Writes that had not reached the survivor are lost, so choose the member with the newest log. Keep all other members stopped.",
       h("p", "If several survive, ", h("code", "etcdutl inspect newest DIRECTORY..."),
         " identifies that member from the data directories: the term of the last entry decides, and then its index."),
-      force
-        ? h("details", h("summary", "Commands for the survivor"), commands(force))
-        : h("p", "Stop it and copy its data directory. Start it once with ", h("code", "ETCD_FORCE_NEW_CLUSTER=true"), ", then remove that setting."),
+      restore
+        ? h("details", h("summary", "Commands"), commands(restore))
+        : h("p", "Stop it, and pass its data directory to ", h("code", "etcdutl snapshot restore"), "."),
       h("p.muted", "If no member survives, restore a backup. The manual has both procedures in docs/guide/recovery.md."))));
 }
 

@@ -19,9 +19,10 @@ import Testing
         return responses.contains { $0.canceled && $0.compactRevision == 1 }
     }
 
-    @Test(arguments: [
-        (3, false), (500_000_001, false), (500_000_002, true), ((1 << 62) - 1, true), (1 << 62, false), (.max - 2, false), (.max, false),
-    ] as [(Int64, Bool)])
+    @Test(
+        arguments: [
+            (3, false), (500_000_001, false), (500_000_002, true), ((1 << 62) - 1, true), (1 << 62, false), (.max - 2, false), (.max, false),
+        ] as [(Int64, Bool)])
     func `a watch that is far ahead is cancelled as compacted`(start: Int64, isExpected: Bool) throws {
         #expect(try isCancelled(from: start) == isExpected)
     }

@@ -17,6 +17,14 @@ struct ClusterRecordTests {
         #expect(record.reports[0]?.data?.index == 70)
     }
 
+    @Test func `each restore after the loss of all volumes skips the revisions of the restores before it`() throws {
+        var record = try #require(ClusterRecord(fields: ["cluster": "c1-1"]))
+        for restores in 0..<3 as Range<UInt64> {
+            #expect(ClusterReplacement.revisionsOfEarlierRestores(record) == restores * 1_000_000_000)
+            record = record.replacingAll(with: ClusterID(restores + 1))
+        }
+    }
+
     @Test func `what is damaged does not read as empty`() {
         #expect(ClusterRecord(fields: ["cluster": "mine"]) == nil)
         #expect(PodReport("uid=a state=idle cluster=?") == nil)

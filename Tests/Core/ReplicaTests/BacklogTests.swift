@@ -1,8 +1,10 @@
 import EtcdBase
 import EtcdWire
 import Raft
-import Replica
+import Synchronization
 import Testing
+
+@testable import Replica
 
 /// The entries that wait for a member's disk take bounded memory, and the cluster continues.
 @Suite struct BacklogTests {
@@ -92,6 +94,28 @@ import Testing
         #expect(cluster.wait { !slow.received.isEmpty })
         slow.resumeLog(now: cluster.now)
         #expect(try cluster.value("k99", at: slow) == Self.value)
+    }
+
+    @Test func `a leader drops the entries that it keeps for a follower before it refuses a write`() throws {
+        let logBytes = Atomic(0)
+        var configuration = ReplicaConfiguration()
+        (configuration.logBytesMax, configuration.sharedLogBytes) = (500_000, 0)
+        configuration.freeMemory.roomBeside = { _ in logBytes.exchange(0, ordering: .relaxed) > 3_000_000 ? -1 : 0 }
+        let cluster = try TestCluster(3, configuration)
+        let (leader, slow) = (cluster.elect(), cluster.followers[0])
+        // Enough keys for a reserve, without which the memory is not measured.
+        for round in 0..<250 {
+            let puts = (0..<128).map { number in Etcdserverpb.RequestOp.with { $0.request = .requestPut(put("\(round)/\(number)", "")) } }
+            cluster.send(leader, .txn, Etcdserverpb.TxnRequest.with { $0.success = puts })
+        }
+        (cluster.heldSnapshots, cluster.cutOff) = ([], [slow.id])
+        for number in 0..<100 {
+            if number == 20 { cluster.cutOff = [] }
+            cluster.advance(.milliseconds(100))
+            logBytes.store(leader.replica?.raft.logBytes ?? 0, ordering: .relaxed)
+            #expect(try cluster.call(leader, .put, put("k", String(repeating: "v", count: 100_000)), Etcdserverpb.PutResponse.self) != nil)
+        }
+        #expect(cluster.heldSnapshots?.isEmpty == false)
     }
 
     @Test func `a leader with a slow database makes its followers' clients wait`() throws {

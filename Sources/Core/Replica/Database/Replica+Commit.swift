@@ -126,13 +126,22 @@ extension Replica {
     /// With every tick. While all members keep up, nobody needs the entries since the last snapshot, which are most of a member's memory.
     mutating func forgetSharedEntries() {
         dropAmbiguousEntry()
+        // A follower keeps entries only in case it is elected. On a slow disk, its next snapshot would remove them too late.
+        if !raft.isLeader { forgetSurplusEntries() }
         let before = raft.logBytes
         guard before > configuration.sharedLogBytes, !isLogNeededForSnapshots() else { return }
         raft.compactShared(keeping: configuration.sharedLogBytes)
-        // A follower keeps entries only in case it is elected. On a slow disk, its next snapshot would remove them too late.
-        if !raft.isLeader { raft.compactApplied(keeping: configuration.logBytesMax) }
         // A start reads them again, so they still count for the next snapshot.
         snapshots.own.logBytes -= before - raft.logBytes
+    }
+
+    /// Keeps no more applied entries than after a snapshot, whoever still needs them. Returns whether any were removed.
+    @discardableResult
+    mutating func forgetSurplusEntries() -> Bool {
+        let before = raft.logBytes
+        raft.compactApplied(keeping: configuration.logBytesMax)
+        snapshots.own.logBytes -= before - raft.logBytes
+        return raft.logBytes < before
     }
 
     /// For slow followers: as many as the flag says, or as fit into `logBytesMax`.

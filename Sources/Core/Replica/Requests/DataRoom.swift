@@ -32,6 +32,8 @@ struct DataRoom {
         return room >= 0
     }
 
+    mutating func noteFreedMemory() { fullUntil = Instant(nanoseconds: .min) }
+
     /// Returns whether small deletions have added up to so much that the memory must be measured. That holds until `noteRoomForDeletions`.
     mutating func isMeasurementDue(deleting bytes: Int) -> Bool {
         deletedBytes = min(deletedBytes + max(bytes, Self.bytesPerKey), Self.smallBytes)

@@ -60,9 +60,11 @@ extension Replica {
 
     mutating func checkRoomForData() throws(CallError) {
         let (memory, reserved): (FreeMemory, Int) = (configuration.freeMemory, reservedBytes())
-        guard dataRoom.measure(reservedBytes: reserved, memory, retry: configuration.tick, now: now) else {
-            throw .noMemoryForData(shortage: memory.fullText)
-        }
+        if dataRoom.measure(reservedBytes: reserved, memory, retry: configuration.tick, now: now) { return }
+        // The entries that are kept for a slow follower must not stop the writes of a healthy majority.
+        guard forgetSurplusEntries() else { throw .noMemoryForData(shortage: memory.fullText) }
+        dataRoom.noteFreedMemory()
+        try checkRoomForData()
     }
 
     /// For the transaction in `state.plan`. Kubernetes can still begin a compaction.

@@ -137,6 +137,11 @@ def test_a_file_that_is_empty_or_half_written_closes_nothing(stack, authority, t
     until(lambda: "loaded changed TLS files" in members[-1].log(), members[-1].log_tail)
     files[-1].write_text(first + second)
     throughout(SETTLING_SECONDS, lambda: not any(map(is_closed, held)), lambda: str(list(map(is_closed, held))))
+    # The time for which a file has ended inside a block does not count.
+    loads = members[1].log().count("loaded changed TLS files")
+    files[1].write_text(first)
+    until(lambda: members[1].log().count("loaded changed TLS files") > loads, members[1].log_tail)
+    files[1].write_text(first + second)
     assert all(map(is_answered, held))
 
 

@@ -76,7 +76,8 @@ package final class TLSCredentials: Sendable {
         do throws(TLSError) {
             let made = try TLSContext(role, state.settings, openConnections: closingRule == nil ? nil : openConnections)
             log(made, state.settings.files, isFirst: state.context == nil, isChanged: isChanged || state.fault != nil)
-            if state.context?.hasSameAuthorities(as: made) != true { state.authoritiesSettleAt = now + TLSCredentials.settlingTime }
+            let wasComplete = state.fault == nil && state.context?.hasCutOffAuthorities == false
+            if !wasComplete || state.context?.hasSameAuthorities(as: made) != true { state.authoritiesSettleAt = now + TLSCredentials.settlingTime }
             state.context = made
             state.fault = nil
             return made

@@ -50,9 +50,9 @@ extension Replica {
 
     /// What is kept free, because nobody can refuse a lease's end or a leader's database, and a full member has to accept deletions. Applying
     /// pauses between entries, so only the lease with the most keys counts. The check of a database builds its users and v2 keys beside
-    /// the present ones, and upstream etcd 3.5 exchanges the v2 keys as a text.
+    /// the present ones, and upstream etcd 3.5 exchanges the v2 keys as a text, which a receiver also decodes, saves and stores.
     private mutating func reservedBytes() -> Int {
-        let databaseBytes: Int = (state.isV2TextNeeded ? 3 * state.v2.snapshotBytes : state.v2.treeBytes) + 2 * state.auth.rowBytes()
+        let databaseBytes: Int = (state.isV2TextNeeded ? 6 * state.v2.snapshotBytes : state.v2.treeBytes) + 2 * state.auth.rowBytes()
         let deletionBytes: Int = 3 * min(state.store.deletionBytes(keys: 1000) / 3, configuration.overlayBytesMax)
         let fileBytes: Int = configuration.freeMemory.holdsFiles ? state.store.tombstoneBytes : 0
         return state.store.emptyingBytes + fileBytes + max(state.lessor.endingBytesMax(), databaseBytes, deletionBytes)

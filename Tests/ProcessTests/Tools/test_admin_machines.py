@@ -240,3 +240,9 @@ def test_another_members_address_and_a_removed_members_data_are_refused(machines
     machines.check_serve(b"later")
     [removed] = [line.split(":")[0] for line in machines.run(m1, "kept").stdout.splitlines()]
     assert "which its cluster has removed" in machines.run(m1, "put-back", removed, code=1).stderr
+
+
+def test_a_restore_into_a_folder_that_the_member_does_not_use_is_refused_before_its_plan(machines, tmp_path):
+    (unused := tmp_path / "unused").mkdir()
+    done = machines.run(machines.members[0], "restore", "--dry-run", machines.save(), code=1, ETCD_DATA_DIR=str(unused))
+    assert f"does not use {unused}" in done.stderr and "Plan:" not in done.stderr

@@ -31,6 +31,7 @@ struct MachineRestore {
     // MARK: Restoring
 
     func restore(_ source: RestoreSource, keepsMembers: Bool) throws(ExitError) {
+        try VolumeCheck(admin: admin, replacement: replacement).run(on: machine)
         let answers: [PeerSurvey.Answer] = machine.survey()
         try checkNoRestoreIsWaiting(answers)
         let lost: [String] = admin.command.invocation.list("without")

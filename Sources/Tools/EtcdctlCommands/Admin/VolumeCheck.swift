@@ -8,7 +8,7 @@ import MemberFlags
 import Offline
 import Restoration
 
-/// Finds a member that serves data although no process uses its folder in `--data-dirs`. That member has another volume, and would never get the
+/// Finds a member that serves data although no process uses the folder that `etcd-admin` has for it. That member has another volume, and would never get the
 /// data that is put into the folder.
 struct VolumeCheck {
     let admin: AdminContext
@@ -18,12 +18,28 @@ struct VolumeCheck {
     private static let exitTime: Interval = .seconds(2)
 
     func run() throws(ExitError) {
-        guard misplacedMember() != nil else { return }
-        Waker().park(until: Clock.now + Self.exitTime)
-        guard let (name, address) = misplacedMember() else { return }
+        guard let (name, address) = confirmed(misplacedMember) else { return }
         throw .refusal(
             "\(name) serves data at \(address), but does not use \(replacement.directories.path(name)) (--data-dirs). Mount the member's data "
                 + "directory there for etcd-admin too. If that member is no longer needed, stop it")
+    }
+
+    /// For the one member of a machine.
+    func run(on machine: Machine) throws(ExitError) {
+        let found = confirmed {
+            guard (try? replacement.isRunning(machine.name)) == false else { return nil }
+            return serving(among: [machine.member], machine.peers.ask(machine.member.peerURLs), machine.peers)
+        }
+        guard let (name, address) = found else { return }
+        throw .refusal(
+            "\(name) serves data at \(address), but does not use \(replacement.directories.path(name)) (ETCD_DATA_DIR). Give etcd-admin the "
+                + "member's data directory. If that member is no longer needed, stop it")
+    }
+
+    private func confirmed(_ find: () -> (name: String, address: String)?) -> (name: String, address: String)? {
+        guard find() != nil else { return nil }
+        Waker().park(until: Clock.now + Self.exitTime)
+        return find()
     }
 
     private func misplacedMember() -> (name: String, address: String)? {
@@ -36,7 +52,13 @@ struct VolumeCheck {
     /// The peer port needs no login, but with TLS it needs a member's certificate.
     private func servingAtPeerURL(_ members: [EtcdConfiguration.Member]) -> (name: String, address: String)? {
         let peers = PeerSurvey(as: TLSSettings(), from: nil, timeout: .seconds(2))
-        let running = RunningMembers(peers.ask(members.flatMap(\.peerURLs).filter { !$0.isTLS }), peers)
+        return serving(among: members, peers.ask(members.flatMap(\.peerURLs).filter { !$0.isTLS }), peers)
+    }
+
+    private func serving(among members: [EtcdConfiguration.Member], _ answers: [PeerSurvey.Answer], _ peers: PeerSurvey) -> (
+        name: String, address: String
+    )? {
+        let running = RunningMembers(answers, peers)
         for answer in running.answers where answer.sender != nil && running.states[answer.url]?.lacksData != true {
             if let member = members.first(where: { $0.peerURLs.contains(answer.url) }) { return (member.name, answer.url.text) }
         }

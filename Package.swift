@@ -180,8 +180,8 @@ let modules: [(tier: Tier, optimization: Optimization, name: String, dependencie
     (
         .logic, .none, "Restoration",
         [
-            "EtcdBase", "EtcdWire", "Storage", "MVCC", "StoreV2", "Membership", "Histories", "StateMachine", "EtcdSystem", "TextFormats",
-            "CommandLine", "MemberFlags", "DataFiles", "Offline", "CEtcdSystem",
+            "EtcdBase", "EtcdWire", "Storage", "MVCC", "StoreV2", "Membership", "Histories", "StateMachine", "EtcdSystem", "EtcdNetwork",
+            "EtcdHTTP", "TextFormats", "CommandLine", "MemberFlags", "DataFiles", "Offline", "CEtcdSystem",
         ]
     ),
     (

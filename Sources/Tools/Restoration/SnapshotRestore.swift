@@ -1,6 +1,7 @@
 import DataFiles
 import EtcdBase
 import EtcdSystem
+import EtcdWire
 import Histories
 import Membership
 import Offline
@@ -132,12 +133,14 @@ package struct SnapshotRestore {
             try clear()
             if isInPlace { try Files.replace(logNote, with: Bytes(logWhileBuilding)) }
             try Files.makeDirectories(snap)
-            let (v2, term) = try restoreDatabase(source.current(workingIn: building), digest, progress)
+            let (v2, term, members) = try restoreDatabase(source.current(workingIn: building), digest, progress)
             digestThread.take()?.wait()
             if let fault = digest?.fault { throw fault }
             if isLogApart, !isInPlace { try Files.replace(logNote, with: Bytes(logWhileBuilding)) }
             try writeLog(v2, term: term)
-            try noteAncestors(of: source.file.path)
+            // `etcd-admin` chooses the cluster's ID, and asks the members itself.
+            let replaced = chosenClusterID == nil ? SurvivorRestore.replacedCluster(by: founders, from: source.files, members: members) : nil
+            try noteAncestors(of: source.file.path, replacing: replaced)
             try complete(lock)
         } catch {
             // The directory was empty or missing before, and stays as it was unless this run has written the log.
@@ -158,10 +161,11 @@ package struct SnapshotRestore {
     }
 
     /// The member's first start completes the record.
-    private func noteAncestors(of file: String) throws {
+    private func noteAncestors(of file: String, replacing cluster: ClusterID?) throws {
         let note: [UInt8] = try FileDescriptor(file).bytes(BoltDescent.byteCount, at: BoltDescent.offset)
-        guard let parent = BoltDescent.descent(in: note.rawSpan) else { return }
-        try DataDirectory.write(parent.child, inMember: isInPlace ? member : building)
+        guard var descent = (BoltDescent.descent(in: note.rawSpan) ?? (cluster == nil ? nil : Descent()))?.child else { return }
+        if let cluster { descent.replacedClusters = [cluster.rawValue] }
+        try DataDirectory.write(descent, inMember: isInPlace ? member : building)
     }
 
     private func complete(_ lock: consuming FileDescriptor) throws(FileError) {
@@ -244,8 +248,8 @@ package struct SnapshotRestore {
         return true
     }
 
-    /// Returns the text of the v2 store for the `.snap` file, and the snapshot's term.
-    private func restoreDatabase(_ file: String, _ digest: DigestCheck?, _ progress: (Int, Int) -> Void) throws -> (Bytes, Term) {
+    /// Returns the text of the v2 store for the `.snap` file, the snapshot's term, and the members that it had.
+    private func restoreDatabase(_ file: String, _ digest: DigestCheck?, _ progress: (Int, Int) -> Void) throws -> (Bytes, Term, [MemberRecord]) {
         let path = snap + "/lmdb"
         let input = try SnapshotInput(file)
         let mapBytes = Engine.mapBytes(forFileOf: input.bytes)
@@ -261,6 +265,11 @@ package struct SnapshotRestore {
         try SnapshotCheck.checkVersion(of: backend, name: snapshot)
         let writer = backend.makeWriter()
         logger.info("Trimming membership information from the backend...")
+        var members: [MemberRecord] = []
+        backend.scan(.members) { _, value in
+            if let description = try? MemberDescription(json: value) { members.append(MemberRecord(description)) }
+            return true
+        }
         trim(.members, &backend)
         trim(.membersRemoved, &backend)
         // The alarms stay, as with etcd's tool, so that all members begin alike. The new cluster ends those that have no cause in it.
@@ -293,7 +302,7 @@ package struct SnapshotRestore {
         }
         var text = ByteBuffer()
         v2.writeSnapshot(withKeys: false, into: &text)
-        return (Bytes(text.freeze()), term)
+        return (Bytes(text.freeze()), term, members)
     }
 
     private func trim(_ bucket: Bucket, _ backend: inout Backend) {

@@ -194,6 +194,24 @@ def test_the_last_of_three_goes_on_from_its_database(clusters, damage):
     do.check_serves(last)
 
 
+@pytest.mark.parametrize("is_majority_lost", [True, False])
+def test_the_restored_survivor_fences_only_members_that_were_down(clusters, is_majority_lost):
+    last, *others = do.filled(clusters, 3).members
+    for member in others * is_majority_lost:
+        member.kill()
+    do.restore_as_printed(last, damaged(last, cut))
+    do.write(last, {b"key/later": b"1"})
+    if is_majority_lost:
+        for member in others:
+            member.spawn()
+        for member in others:
+            do.said(member, "is fenced")
+    else:
+        do.said(others[0], "cluster ID mismatch")
+        do.write(others[0], {b"key/majority": b"1"})
+        assert not any("is fenced" in member.log() for member in others)
+
+
 def test_the_last_member_has_lost_the_snap_file_that_the_leader_sent(clusters):
     cluster = do.filled(clusters, flags=[*SHORT_LOG, do.LENIENT])
     first = cluster.any()

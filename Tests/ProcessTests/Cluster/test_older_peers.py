@@ -124,6 +124,28 @@ def test_an_import_that_has_missed_the_users_is_refused_when_it_has_caught_up(cl
     late = cluster.followers()[0]
     install(late, "ours")
     add_users(cluster.leader())
-    check_refusal(late)
+    for _ in range(2):
+        check_refusal(late)
     install(late, OLDER)
     as_root(late.start(), "Put", key=b"k")
+
+
+def test_an_import_whose_peers_start_later_is_refused_at_each_start_until_it_has_served(clusters):
+    cluster = clusters(OLDER, OLDER, OLDER, **QUICK)
+    early, *others = cluster.members
+    add_users(early)
+    for member in others:
+        member.stop()
+    install(early, "ours")
+    early.spawn()
+    until(lambda: '"to":"serving"' in early.log(), early.log_tail)
+    for member in others:
+        member.spawn()
+    assert early.wait_exit() != 0 and RISK in early.log()
+    check_refusal(early)
+    early.environment = dict(ALLOW)
+    as_root(early.start(), "Put", key=b"k")
+    until(lambda: early.metric("etcd_swift_older_peers"), early.log_tail)
+    early.stop()
+    early.environment = {}
+    as_root(early.start(), "Put", key=b"k")

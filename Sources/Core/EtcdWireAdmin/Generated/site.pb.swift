@@ -114,6 +114,7 @@ extension Sitepb {
         package var forceWasRefused: Bool = false
         package var fencedBy: [Sitepb.Rival] = []
         package var overruledRivals: [UInt64] = []
+        package var refusedBesideOlderPeer: Bool = false
         package init() {}
         package mutating func merge(_ cursor: inout FieldCursor, _ span: RawSpan) throws(WireError) {
             while !cursor.isAtEnd {
@@ -135,6 +136,7 @@ extension Sitepb {
                 case 15: self.forceWasRefused = try cursor.bool(span, tag)
                 case 16: try cursor.message(span, tag, appendingTo: &self.fencedBy)
                 case 17: try cursor.uint64s(span, tag, into: &self.overruledRivals)
+                case 18: self.refusedBesideOlderPeer = try cursor.bool(span, tag)
                 default: try cursor.skip(span, tag)
                 }
             }
@@ -157,6 +159,7 @@ extension Sitepb {
             size &+= FieldSize.of(0x78, bool: self.forceWasRefused)
             for value in self.fencedBy { size &+= FieldSize.of(0x82, always: value) }
             size &+= FieldSize.of(0x8a, packed: self.overruledRivals)
+            size &+= FieldSize.of(0x90, bool: self.refusedBesideOlderPeer)
             return size
         }
         package func encode(into buffer: inout ByteBuffer) {
@@ -176,8 +179,9 @@ extension Sitepb {
             buffer.field(0x78, bool: self.forceWasRefused)
             for value in self.fencedBy { buffer.field(0x82, always: value) }
             buffer.field(0x8a, packed: self.overruledRivals)
+            buffer.field(0x90, bool: self.refusedBesideOlderPeer)
         }
-        package static let schema = MessageSchema("takeovers,shut_out|shutOut,shared_revision|sharedRevision,rejoin_seconds|rejoinSeconds,cluster_id|clusterId,member_id|memberId,members,fenced_because|fencedBecause,forced_at|forcedAt,forced_out|forcedOut,descent,superseded_at|supersededAt,rivals,force_was_refused|forceWasRefused,fenced_by|fencedBy,overruled_rivals|overruledRivals", [MessageSchema.Field(1, .message(Sitepb.Takeover.self), .repeated), MessageSchema.Field(2, .bool), MessageSchema.Field(3, .int64), MessageSchema.Field(4, .int64), MessageSchema.Field(5, .uint64), MessageSchema.Field(6, .uint64), MessageSchema.Field(7, .message(Etcdserverpb.Member.self), .repeated), MessageSchema.Field(8, .string), MessageSchema.Field(9, .string, .repeated), MessageSchema.Field(10, .uint64, .packed), MessageSchema.Field(12, .message(Sitepb.Descent.self), .explicit), MessageSchema.Field(13, .uint64), MessageSchema.Field(14, .uint64, .packed), MessageSchema.Field(15, .bool), MessageSchema.Field(16, .message(Sitepb.Rival.self), .repeated), MessageSchema.Field(17, .uint64, .packed)])
+        package static let schema = MessageSchema("takeovers,shut_out|shutOut,shared_revision|sharedRevision,rejoin_seconds|rejoinSeconds,cluster_id|clusterId,member_id|memberId,members,fenced_because|fencedBecause,forced_at|forcedAt,forced_out|forcedOut,descent,superseded_at|supersededAt,rivals,force_was_refused|forceWasRefused,fenced_by|fencedBy,overruled_rivals|overruledRivals,refused_beside_older_peer|refusedBesideOlderPeer", [MessageSchema.Field(1, .message(Sitepb.Takeover.self), .repeated), MessageSchema.Field(2, .bool), MessageSchema.Field(3, .int64), MessageSchema.Field(4, .int64), MessageSchema.Field(5, .uint64), MessageSchema.Field(6, .uint64), MessageSchema.Field(7, .message(Etcdserverpb.Member.self), .repeated), MessageSchema.Field(8, .string), MessageSchema.Field(9, .string, .repeated), MessageSchema.Field(10, .uint64, .packed), MessageSchema.Field(12, .message(Sitepb.Descent.self), .explicit), MessageSchema.Field(13, .uint64), MessageSchema.Field(14, .uint64, .packed), MessageSchema.Field(15, .bool), MessageSchema.Field(16, .message(Sitepb.Rival.self), .repeated), MessageSchema.Field(17, .uint64, .packed), MessageSchema.Field(18, .bool)])
     }
 }
 

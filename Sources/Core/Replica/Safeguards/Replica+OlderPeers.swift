@@ -1,8 +1,10 @@
 import Auth
 import EtcdBase
+import EtcdWire
 import Histories
 import Membership
 import Raft
+import Safeguards
 import StateMachine
 
 /// What a member knows about upstream members that check fewer permissions (`OlderPeer`).
@@ -12,6 +14,8 @@ struct OlderPeerTracking {
         /// The users are known once the read barrier with this context is reached.
         case awaitsBarrier(UInt64)
         case permitted
+        /// The member exits with the next tick, when the refusal is stored.
+        case refused(String)
     }
 
     var firstService: FirstService = .undecided
@@ -24,7 +28,7 @@ struct OlderPeerTracking {
 /// A member that has never served exits rather than serve beside an `OlderPeer`. Any other member only reports such a peer.
 ///
 /// A member serves after it has announced itself in the log, so the decision comes before the announcement. A refused member that joins therefore
-/// stays unstarted in the member list, and its next start decides again.
+/// stays unstarted in the member list, and its next start decides again. A member with imported data stores the refusal for its next start.
 extension Replica {
     mutating func noteRelease(in encounter: Encounter) {
         guard encounter.answer != nil else { return }
@@ -34,7 +38,7 @@ extension Replica {
     private var olderMembers: [OlderPeer] { olderPeers.known.values.filter { state.membership[$0.id] != nil }.ordered { $0.id < $1.id } }
 
     /// The announcement in an imported database is upstream etcd's.
-    private var hasServed: Bool { early.hasCaughtUp || hasRunBefore && !configuration.isFirstImport }
+    private var hasServed: Bool { hasRunBefore && !configuration.isFirstImport && !configuration.siteMemory.refusedBesideOlderPeer }
 
     /// To be called before each announcement. False: the decision is still open.
     mutating func isClearedOfOlderPeers() -> Bool {
@@ -57,11 +61,16 @@ extension Replica {
         guard isBarrierReached else { return olderPeers.firstService = .undecided }
         let older = olderMembers
         guard !hasServed, state.auth.limitsSomeUser, !older.isEmpty else { return olderPeers.firstService = .permitted }
-        effects.fatal = OlderPeer.refusal(older)
+        olderPeers.firstService = .refused(OlderPeer.refusal(older))
+        if hasRunBefore { carryOut(sites.note(isRefusedBesideOlderPeer: true), into: &effects) }
     }
 
     /// With every tick.
     mutating func reportOlderPeers(into effects: inout Effects) {
+        if case .refused(let reason) = olderPeers.firstService { return effects.fatal = reason }
+        if configuration.siteMemory.refusedBesideOlderPeer, leadership.isAnnounced {
+            carryOut(sites.note(isRefusedBesideOlderPeer: false), into: &effects)
+        }
         guard !olderPeers.known.isEmpty || !olderPeers.reported.isEmpty, early.hasCaughtUp, !isInstalling else { return }
         let older = state.auth.limitsSomeUser ? olderMembers : []
         guard older != olderPeers.reported else { return }

@@ -157,6 +157,12 @@ package struct SiteTracking {
         update()
     }
 
+    package mutating func note(isRefusedBesideOlderPeer isRefused: Bool) -> SiteOutput {
+        var output = SiteOutput()
+        if memory.refusedBesideOlderPeer != isRefused { remember(into: &output) { $0.refusedBesideOlderPeer = isRefused } }
+        return output
+    }
+
     mutating func remember(into output: inout SiteOutput, _ change: (inout Sitepb.Memory) -> Void) {
         change(&memory)
         output.memory = memory

@@ -38,10 +38,10 @@ def test_etcdctl_starts_and_answers_in_under_10_ms(both):
         pytest.skip("the bound is for a connection in the clear, without a login")
     both.put(b"k", b"v")
     measurements = {client: measured(client, both.ours) for client in ("official", "ours")}
-    # On a saturated machine, no run of a round may get a processor at once.
+    # On a saturated machine, no run of a round may get a processor at once, and page faults cost more processor time.
     end = time.monotonic() + PATIENCE
-    while measurements["ours"][0] >= MOST_SECONDS and time.monotonic() < end:
-        measurements["ours"] = measured("ours", both.ours)[0], measurements["ours"][1]
+    while max(measurements["ours"]) >= MOST_SECONDS and time.monotonic() < end:
+        measurements["ours"] = measured("ours", both.ours)
     figures = {client: "best {:.1f} ms, processor {:.1f} ms".format(best * 1e3, used * 1e3) for client, (best, used) in measurements.items()}
     print(figures)
     assert max(measurements["ours"]) < MOST_SECONDS, figures

@@ -146,6 +146,8 @@ def small():
 
 @pytest.mark.parametrize("kind", CROWDS)
 def test_clients_that_do_not_read_cannot_fill_the_memory_of_a_member(small, kind):
+    # The member is shared, and may still be working for the previous crowd.
+    until(lambda: small.anonymous_kib() << 10 < LIMIT / 2, "the return of the previous crowd's memory")
     crowd(small, kind)
 
 

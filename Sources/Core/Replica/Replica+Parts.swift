@@ -19,7 +19,6 @@ extension Replica {
         watchLeader()
         proposeLogins(into: &effects)
         try exchangeWithRaft(into: &effects)
-        limitBacklog()
         watchDisk(into: &effects)
         watchDiskSpace()
         tendSites(into: &effects)
@@ -53,6 +52,7 @@ extension Replica {
         deliverWatches(into: &effects)
         commitIfDue(into: &effects)
         raft.holdApplying(hasAppliedEnough)
+        limitBacklog()
         publish(into: &effects)
         holdBackCommitNews(&effects)
     }

@@ -36,6 +36,9 @@ package struct Replica: ~Copyable {
     var dataRoom: DataRoom = .init()
     /// How many entries may wait for the disk.
     var backlogLimit: BacklogLimit = .init()
+    /// The bytes of entries that the driver should pass on from the leader before the next turn. It leaves the rest in the connection. Stored,
+    /// because each turn asks, and another module copies the replica for a getter.
+    package internal(set) var roomForEntries: Int = 0
     /// What shows that proposals are lost.
     var fences: FenceTracking
     /// What became of the proxies' calls, and the proxies that wait to be told.

@@ -19,12 +19,10 @@ struct BacklogLimit {
 }
 
 extension Replica {
-    /// The bytes of entries that the driver should pass on from the leader before the next turn. It leaves the rest in the connection.
-    package var roomForEntries: Int { min(backlogLimit.bytes - raft.backlogBytes, configuration.backlogBytes) }
-
-    /// Part of every turn.
+    /// At the end of every turn.
     mutating func limitBacklog() {
         let (before, backlog, share) = (backlogLimit.bytes, raft.backlogBytes, configuration.backlogBytes)
+        defer { roomForEntries = min(backlogLimit.bytes - backlog, share) }
         guard backlog >= share || before != share else { return }
         backlogLimit.update(backlog: backlog, share: share, configuration.freeMemory, retry: configuration.tick, now: now)
         // What Raft declines must be sent again. One more share covers the entries that the driver has already read.

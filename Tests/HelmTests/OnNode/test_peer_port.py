@@ -13,9 +13,9 @@ import urllib.request
 import pytest
 import yaml
 from chart import CHART
-from test_earlier_releases import LAST, unpack_chart
+from test_earlier_releases import unpack_chart
 
-from etcdtest import paths
+from etcdtest import paths, releases
 from etcdtest.certificates import Authority
 from installation import BACKUPS, QUICK, SMALL, STEP_SECONDS, WAIT
 
@@ -71,8 +71,8 @@ def apply(etcd, manifests: str):
     etcd.settle()
 
 
-def install_last_release(etcd, folder, values):
-    unpack_chart(LAST, folder)
+def install_without_peer_tls(etcd, folder, values):
+    unpack_chart(releases.COMMITS["project-etcd"], folder)
     apply(etcd, etcd.helm("template", "etcd", folder, values=SMALL | QUICK | values | {"image.tag": "last"}))
     assert answers(etcd, 0, "http")
 
@@ -131,7 +131,7 @@ def test_the_members_agree_again_after_their_secret_is_deleted_or_changed(etcd, 
 
 def test_a_cluster_of_the_last_release_keeps_its_addresses(etcd, tmp_path):
     values = BACKUPS | {"replicaCount": 2}
-    install_last_release(etcd, tmp_path, values)
+    install_without_peer_tls(etcd, tmp_path, values)
     values["replicaCount"] = 3
     apply(etcd, etcd.rendered(values))
     etcd.lose_volumes(0)
@@ -157,7 +157,7 @@ def test_a_cluster_of_the_last_release_keeps_its_addresses(etcd, tmp_path):
 
 @pytest.mark.parametrize("count", [1, 3])
 def test_the_manual_closes_the_port_of_a_cluster_of_the_last_release(etcd, tmp_path, count):
-    install_last_release(etcd, tmp_path, {"replicaCount": count})
+    install_without_peer_tls(etcd, tmp_path, {"replicaCount": count})
     apply(etcd, etcd.rendered({"replicaCount": count}))
     members = etcd.member_ids()
     close_port(etcd, 0)

@@ -91,7 +91,7 @@ let modules: [(tier: Tier, optimization: Optimization, name: String, dependencie
     (.platform, .size, "Kubernetes", ["EtcdBase", "EtcdWire", "TextFormats"]),
     (.platform, .size, "Exports", ["EtcdBase", "TextFormats", "CommandLine"]),
     (.logic, .none, "MemberFlags", ["EtcdBase", "EtcdSystem", "EtcdNetwork", "TextFormats", "CommandLine"]),
-    (.logic, .speed, "DataFiles", ["EtcdBase", "EtcdWire", "Storage", "EtcdSystem", "CEtcdSystem"]),
+    (.logic, .speed, "DataFiles", ["EtcdBase", "EtcdWire", "Storage", "StateMachine", "EtcdSystem", "CEtcdSystem"]),
     (.logic, .size, "APIV2", ["EtcdBase", "EtcdWire", "Auth", "StoreV2", "Membership", "EtcdHTTP"]),
     (.logic, .none, "Doctor", ["EtcdBase", "EtcdWire", "EtcdSystem", "EtcdNetwork", "EtcdHTTP", "TextFormats", "CommandLine", "EtcdClientCore"]),
     (

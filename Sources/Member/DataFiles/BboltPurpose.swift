@@ -1,4 +1,4 @@
-/// Why a member keeps `member/snap/db`. The raw value is the content of the file `DataDirectory.keepBboltName`.
+/// Why a member keeps `member/snap/db`. The raw value is the content of the file `DataPaths.keepBboltFile`.
 package enum BboltPurpose: String, Sendable {
     /// Upstream etcd must be able to start on the directory, so the member also holds the cluster version, and reports what endangers a rollback.
     case rollback = ""

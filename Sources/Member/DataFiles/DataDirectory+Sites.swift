@@ -4,16 +4,13 @@ import EtcdWire
 
 /// What a member has learnt of takeovers and of its history's descent, and the data that it puts aside to rejoin.
 extension DataDirectory {
-    package var siteMemoryFile: String { Self.siteMemoryFile(inMember: member) }
-    package static func siteMemoryFile(inMember member: String) -> String { member + "/takeovers" }
-    /// A fenced member's copy beside the log, which may be moved or kept without the folder `member`.
-    private var fenceFile: String { log + "/fenced" }
+    private static func siteMemoryFile(inMember member: String) -> String { DataPaths(member: member).siteMemoryFile }
 
     /// Empty if there is no file. Nil if it is damaged.
     package func readSiteMemory() throws(FileError) -> Sitepb.Memory? {
-        let isLost: Bool = try Files.kind(siteMemoryFile) == nil
-        guard !isLost || Files.stamp(fenceFile) != nil && (try? WALReader.exists(log)) == true else { return Sitepb.Memory() }
-        return try Self.readMemory(isLost ? fenceFile : siteMemoryFile)
+        let isLost: Bool = try Files.kind(paths.siteMemoryFile) == nil
+        guard !isLost || Files.stamp(paths.fenceFile) != nil && (try? WALReader.exists(paths.log)) == true else { return Sitepb.Memory() }
+        return try Self.readMemory(isLost ? paths.fenceFile : paths.siteMemoryFile)
     }
 
     /// Nil unless the history was restored or forced. `member`: that folder of a data directory.
@@ -34,7 +31,7 @@ extension DataDirectory {
         memory.overruledRivals = (memory.overruledRivals.filter { $0 != fingerprint } + [fingerprint]).suffix(16)
         if memory.supersededAt != 0, memory.fencedBecause.isEmpty, memory.fencedBy.allSatisfy({ $0.fingerprint == fingerprint }) {
             (memory.supersededAt, memory.sharedRevision, memory.fencedBy) = (0, 0, [])
-            try Files.removeTree(member + "/wal/fenced")
+            try Files.removeTree(DataPaths(member: member).fenceFile)
         }
         try write(memory, inMember: member)
     }
@@ -54,14 +51,14 @@ extension DataDirectory {
 
     package func write(_ memory: Sitepb.Memory) throws(FileError) {
         let content: Bytes = memory.encoded()
-        try Files.replace(siteMemoryFile, with: Bytes(Self.sealed(content.span.array)))
+        try Files.replace(paths.siteMemoryFile, with: Bytes(Self.sealed(content.span.array)))
         let isFenced: Bool = !memory.fencedBecause.isEmpty || memory.supersededAt != 0
-        guard isFenced else { return try Files.removeTree(fenceFile) }
-        try Files.replace(fenceFile, with: Bytes(Self.sealed(content.span.array)))
+        guard isFenced else { return try Files.removeTree(paths.fenceFile) }
+        try Files.replace(paths.fenceFile, with: Bytes(Self.sealed(content.span.array)))
     }
 
     package func removeSiteMemory() throws(FileError) {
-        for file in [fenceFile, siteMemoryFile] where Files.stamp(file) != nil { try Files.remove(file) }
+        for file in [paths.fenceFile, paths.siteMemoryFile] where Files.stamp(file) != nil { try Files.remove(file) }
     }
 
     /// After its CRC-32C, big-endian.
@@ -74,9 +71,9 @@ extension DataDirectory {
     /// the rest.
     package func putAside(as name: String) throws(FileError) -> [String] {
         let kept: String = "\(path)/\(name)"
-        let places: [(from: String, to: String)] = [
-            (log, try place(for: log, preferring: kept + "/member/wal", name)), (snap, try place(for: snap, preferring: kept + "/member/snap", name)),
-        ]
+        let places: [(from: String, to: String)] = try [\DataPaths.log, \.snap].map { key throws(FileError) in
+            (paths[keyPath: key], try place(for: paths[keyPath: key], preferring: DataPaths(kept)[keyPath: key], name))
+        }
         let mark: String = kept + "/.complete"
         if try Files.kind(mark) == nil {
             for (from, to) in places {

@@ -5,17 +5,13 @@ import EtcdWire
 /// A member's data directory: checked, created where missing, and locked for as long as this value lives.
 ///
 /// It removes nothing except the leftover files that formats.md §1 names, and does not interpret the log and the database.
+@dynamicMemberLookup
 package struct DataDirectory: Sendable {
     package let path: String
-    /// The directory of the log: `member/wal`, or a dedicated one (`--wal-dir`).
-    package let log: String
-    package var member: String { path + "/member" }
-    package var snap: String { path + "/member/snap" }
-    /// A Go member's is `db` beside it.
-    package var database: String { snap + "/lmdb" }
+    package let paths: DataPaths
+    package subscript<Value>(dynamicMember key: KeyPath<DataPaths, Value>) -> Value { paths[keyPath: key] }
     /// Whether there is a database of either kind. An empty file holds none.
-    package var hasDatabase: Bool { [database, snap + "/db"].contains { (Files.stamp($0)?.bytes ?? 0) > 0 } }
-    package var snapshots: SnapFiles { SnapFiles(snap) }
+    package var hasDatabase: Bool { [paths.database, paths.goDatabase].contains { (Files.stamp($0)?.bytes ?? 0) > 0 } }
 
     /// A random number that identifies this data directory, drawn when it was created. Other members recognise by it a member
     /// that returns under its old name without its data. It belongs to the log (`DataDirectory+Incarnation.swift`).
@@ -38,19 +34,17 @@ package struct DataDirectory: Sendable {
     /// The layout that this program writes and reads; stored in `member/layout`, which etcd ignores.
     package static let layout = 1
 
-    /// This file is in the folder `member` while `--keep-bbolt` is on, also if the checkpoint is lost.
-    package static let keepBboltName: String = "keep-bbolt"
-
     /// The directory in which a restore works. No member starts while it is there.
     package static let restoring = "member.restoring"
 
     /// Opens or creates the data directory at `path`. Its log is at `log`, or at the default place if that is nil or empty. `files` are those
     /// that this program writes besides, perhaps into the same directory: they are no other data.
     package static func open(_ path: String, log: String? = nil, besides files: [String] = []) throws(DataDirectoryError) -> DataDirectory {
-        let path = trimmed(path)
+        let path = DataPaths.trimmed(path)
+        let paths = DataPaths(path, log: log)
         try makeOrUse(path)
         guard Files.isWritable(path) else { throw .notWritable(path) }
-        let member = path + "/member"
+        let member = paths.member
         let names = try inDirectory { () throws(FileError) in try Files.list(path) }
         let unfinished = "\(names.contains("member") ? member : path)/\(restoring)"
         if (try? Files.kind(unfinished)) != nil { throw .unfinishedRestore(unfinished) }
@@ -62,16 +56,14 @@ package struct DataDirectory: Sendable {
                 !["lost+found", "fixtures"].contains(name) && !name.hasPrefix(".") && !files.contains { EarlierFiles.isPart(name, of: $0) }
             }
         }
-        for directory in [member, member + "/snap"] {
+        for directory in [member, paths.snap] {
             try makeOrUse(directory)
             guard Files.isWritable(directory) else { throw .notWritable(directory) }
         }
-        let lock = try takeLock(member + "/layout")
-        let dedicated = trimmed(log ?? "")
-        let logDirectory: String = dedicated.isEmpty ? member + "/wal" : dedicated
-        try inDirectory { () throws(FileError) in try adoptIncarnation(ofLog: logDirectory, inMember: member) }
-        let isFirstUse: Bool = Files.stamp(member + "/incarnation") == nil
-        var opened = DataDirectory(path: path, log: logDirectory, incarnation: try takeIncarnation(member + "/incarnation"), lock: lock)
+        let lock = try takeLock(paths.layoutFile)
+        try inDirectory { () throws(FileError) in try adoptIncarnationOfLog(paths) }
+        let isFirstUse: Bool = Files.stamp(paths.incarnationFile) == nil
+        var opened = DataDirectory(path: path, paths: paths, incarnation: try takeIncarnation(paths.incarnationFile), lock: lock)
         opened.otherFile = otherFile
         opened.isFirstUse = isFirstUse
         try opened.checkContent()
@@ -93,8 +85,8 @@ package struct DataDirectory: Sendable {
             return mode & 0o077 != 0
         }
         // Nothing below a closed directory can be reached.
-        var directories = isOpen(path) ? [path, member, snap] : []
-        if isOpen(path) || !log.hasPrefix(path + "/") { directories.append(log) }
+        var directories = isOpen(path) ? [path, paths.member, paths.snap] : []
+        if isOpen(path) || !paths.log.hasPrefix(path + "/") { directories.append(paths.log) }
         var open: [String] = []
         for directory in directories where isOpen(directory) {
             open.append(directory)
@@ -104,19 +96,7 @@ package struct DataDirectory: Sendable {
         return open
     }
 
-    /// File names are appended to the path, so it must not end in a slash.
-    private static func trimmed(_ path: String) -> String {
-        var path = path[...]
-        while path.utf8.count > 1, path.hasSuffix("/") { path.removeLast() }
-        return String(path)
-    }
-
-    private init(path: String, log: String, incarnation: UInt64, lock: Lock) {
-        self.path = path
-        self.log = log
-        self.incarnation = incarnation
-        self.lock = lock
-    }
+    package func write(origin text: String) throws(FileError) { try Files.replace(paths.originFile, with: Bytes(text + "\n")) }
 
     private static func makeOrUse(_ directory: String) throws(DataDirectoryError) {
         let kind = try inDirectory { () throws(FileError) in try Files.kind(directory) }
@@ -162,11 +142,11 @@ package struct DataDirectory: Sendable {
     /// cluster's data.
     private func checkContent() throws(DataDirectoryError) {
         let hasLog: Bool
-        do { hasLog = try WALReader.exists(log) } catch { throw .log(error) }
+        do { hasLog = try WALReader.exists(paths.log) } catch { throw .log(error) }
         // A member that rejoins may have ended between putting its log aside and the rest.
         guard !hasLog, (try? readSiteMemory())?.rejoinSeconds ?? 0 == 0 else { return }
-        let names = try inDirectory { () throws(FileError) in try snapshots.names() }
-        if let name = names.last { throw .logMissing(log, snapshot: "\(snap)/\(name)") }
+        let names = try inDirectory { () throws(FileError) in try paths.snapshots.names() }
+        if let name = names.last { throw .logMissing(paths.log, snapshot: "\(paths.snap)/\(name)") }
     }
 }
 

@@ -6,7 +6,7 @@ import Storage
 package enum DatabaseChoice {
     /// The path; nil if there is neither. `log`: the directory of the log.
     package static func current(in snap: String, log: String) -> String? {
-        let (ours, theirs): (String, String) = (snap + "/lmdb", snap + "/db")
+        let (ours, theirs): (String, String) = (DataPaths.database(in: snap), DataPaths.goDatabase(in: snap))
         let present: [String] = [ours, theirs].filter { (try? Files.kind($0)) == .file && Files.stamp($0)?.bytes != 0 }
         // A file with a digest is a snapshot that somebody has put there.
         guard present.count == 2, let bolt = try? BoltReader(unverified: theirs), bolt.byteCount % 512 == 0, let index = appliedIndex(of: theirs)

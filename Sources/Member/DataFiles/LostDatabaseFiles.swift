@@ -19,14 +19,15 @@ package enum LostDatabaseFiles {
     /// The databases in `directory` that may have intact rows, the best first: the present one, then those that were put aside, the newest first.
     package static func candidates(in directory: String) -> [String] {
         let aside: [String] = ((try? Files.list(directory)) ?? []).filter { $0.hasPrefix("lmdb.damaged") }.map { "\(directory)/\($0)" }
-        let all: [String] = [directory + "/lmdb"] + aside.ordered { Files.stamp($0)?.modified ?? 0 > Files.stamp($1)?.modified ?? 0 }
+        let all: [String] = [DataPaths.database(in: directory)] + aside.ordered { Files.stamp($0)?.modified ?? 0 > Files.stamp($1)?.modified ?? 0 }
         return all.filter { Files.stamp($0)?.bytes ?? 0 > 0 }
     }
 
     /// Writes the intact rows of the best candidate that has any as a bbolt file. Nil if there is none.
     package static func salvage(in directory: String, to output: String) throws(BackendError) -> (source: String, report: SalvageReport)? {
+        let bolt = DataPaths.goDatabase(in: directory)
         for source in candidates(in: directory) {
-            let report: SalvageReport = try SalvageReport.salvage(source, to: output, with: [directory + "/db", directory + "/db.damaged"])
+            let report: SalvageReport = try SalvageReport.salvage(source, to: output, with: [bolt, bolt + ".damaged"])
             if report.changes > 0 || report.intactFrom != nil { return (source, report) }
         }
         return nil

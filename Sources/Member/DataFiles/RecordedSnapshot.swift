@@ -7,7 +7,7 @@ enum RecordedSnapshot {
     /// The newest committed snapshot of the log, without a text of the v2 store. Nil if it has a file, or must have one.
     static func lackingFile(in snapshots: SnapFiles, segments: [String], limits: WALLimits) throws(FileError) -> RaftSnapshot? {
         // Up to 3.5 the `.snap` file may be the only place with the keys of the v2 API. The row `storageVersion` is there from 3.6 on.
-        guard let bolt = try? BoltReader(unverified: snapshots.directory + "/db"), bolt.checkpointMark == nil,
+        guard let bolt = try? BoltReader(unverified: DataPaths.goDatabase(in: snapshots.directory)), bolt.checkpointMark == nil,
             (try? bolt.value(.storageVersion)) != nil
         else {
             return nil

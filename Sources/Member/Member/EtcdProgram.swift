@@ -77,9 +77,8 @@ package enum EtcdProgram {
         for warning in warnings { logger.warn(warning) }
         if let note = flags.imageNote { logger.info(note) }
         if flags.proxy != nil {
-            let directory = flags.dataDirectory + "/member"
-            guard (try? Files.kind(directory)) != nil else { return serve(as: proxy, flags, nil, logger) }
-            logger.warn("--proxy has no effect, because the data directory holds a member", ["directory": .string(directory)])
+            guard flags.hasMemberFolder else { return serve(as: proxy, flags, nil, logger) }
+            logger.warn("--proxy has no effect, because the data directory holds a member", ["directory": .string(flags.paths.member)])
         }
         logger.info(
             "starting etcd",
@@ -91,7 +90,7 @@ package enum EtcdProgram {
                 "initial-cluster": .string(flags.initialClusterText),
             ])
         MemoryLimit.adopt(logger)
-        FilesInMemory.count(in: [flags.dataDirectory + "/member/snap", flags.walDirectory ?? flags.dataDirectory + "/member/wal"])
+        FilesInMemory.count(in: [flags.paths.snap, flags.paths.log])
         do throws(StartError) {
             try SetupWait(flags: flags, logger: logger).run()
             let flags: EtcdConfiguration = try AdditionWait(flags: flags, logger: logger).run()

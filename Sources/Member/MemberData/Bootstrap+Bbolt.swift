@@ -49,7 +49,7 @@ extension Bootstrap {
 
     /// Runs `start` with `--keep-bbolt` decided, and without our database if the bbolt file has the data. After a refusal that database is back.
     func withCurrentDatabase(_ directory: DataDirectory, _ start: (Bootstrap) throws -> Bootstrapped) throws -> Bootstrapped {
-        let imports: Bool = DatabaseChoice.current(in: directory.snap, log: directory.log) == directory.goDatabase
+        let imports: Bool = directory.currentDatabase == directory.goDatabase
         let (stored, outdated): (UInt64?, String) = (directory.checkpointMark, directory.database + ".outdated")
         let decided: Bootstrap = decidingOnBbolt(directory, isFirstImport: imports && stored == nil)
         if imports, Files.stamp(directory.database) != nil {
@@ -142,13 +142,12 @@ extension Bootstrap {
 }
 
 extension DataDirectory {
-    fileprivate var keepBboltFile: String { "\(member)/\(Self.keepBboltName)" }
-    fileprivate var bboltPurpose: BboltPurpose? { (try? Files.read(keepBboltFile)).flatMap { BboltPurpose(rawValue: $0.string) } }
+    fileprivate var bboltPurpose: BboltPurpose? { (try? Files.read(paths.keepBboltFile)).flatMap { BboltPurpose(rawValue: $0.string) } }
 
     fileprivate func store(_ purpose: BboltPurpose) throws(FileError) {
-        if bboltPurpose != purpose { try Files.replace(keepBboltFile, with: Bytes(purpose.rawValue)) }
+        if bboltPurpose != purpose { try Files.replace(paths.keepBboltFile, with: Bytes(purpose.rawValue)) }
     }
 
     /// The `incarnation` of the directory whose checkpoint `db` is.
-    var checkpointMark: UInt64? { (try? BoltReader(unverified: goDatabase))?.checkpointMark }
+    var checkpointMark: UInt64? { (try? BoltReader(unverified: paths.goDatabase))?.checkpointMark }
 }

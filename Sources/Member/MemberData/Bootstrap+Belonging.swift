@@ -48,7 +48,7 @@ extension Bootstrap {
         let isRestored = found.base.index > .zero
         guard let stored else {
             // All restores begin their logs alike. This log has had a leader, and this database has never been started on.
-            let own = directory.path + "/member/wal"
+            let own = DataPaths(directory.path).log
             if isRestored, found.entries.contains(where: { $0.term > Term(1) }), directory.log != own, try WALReader.exists(own) {
                 throw StartError(
                     "the database in \(directory.snap) and the log in \(walDirectory) do not belong together: the restore has written its log to "
@@ -74,7 +74,7 @@ extension Bootstrap {
     }
 
     func storedOrigin(_ directory: DataDirectory) throws(FileError) -> Origin? {
-        guard let text = try directory.readOrigin() else { return nil }
+        guard let text = try directory.paths.readOrigin() else { return nil }
         if let origin = Origin(text: text) { return origin }
         logger.warn(
             "the record of the origin of the cluster's data is damaged, and the origin will be learnt again", ["path": .string(directory.originFile)])

@@ -21,7 +21,7 @@ extension Bootstrap {
             return self
         }
         // The start reports a log that cannot be read.
-        guard let probe, let found = try? inspectLog(walDirectory, directory) else { return self }
+        guard let probe, let found = try? FoundLog(directory.paths.inspectLog()) else { return self }
         let check = ForceCheck(found, memory, origin: try storedOrigin(directory), flags, directory)
         logger.info("before it forces a new cluster, this member checks whether a majority of the current cluster is running")
         var start: Bootstrap = self
@@ -46,10 +46,6 @@ extension Bootstrap {
         case .dataIsStale: "it was refused before, and this member has been fenced since. One start without the setting enables it again"
         case .majorityRuns(let peer): "a majority of the cluster is running, including member \(peer.hex)"
         }
-    }
-
-    private func inspectLog(_ walDirectory: String, _ directory: DataDirectory) throws -> FoundLog {
-        FoundLog(try WALReader.recover(walDirectory, snapshots: directory.snapshots, use: .inspection, acceptsLoss: true) { _ in })
     }
 
     /// Records that the flag was refused, or that it is no longer set.

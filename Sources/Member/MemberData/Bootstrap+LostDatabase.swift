@@ -31,7 +31,7 @@ struct LostDatabase: Error {
 /// begins with the cluster, and otherwise from the leader. The old file is kept while there is room (`LostDatabaseFiles`).
 extension Bootstrap {
     func replace(_ lost: LostDatabase, _ directory: DataDirectory, _ walDirectory: String, now: Instant) throws -> Bootstrapped {
-        let found = FoundLog(try WALReader.recover(walDirectory, snapshots: directory.snapshots, use: .inspection) { _ in })
+        let found = FoundLog(try directory.paths.inspectLog(acceptsLoss: false))
         let fields: KeyValuePairs<String, LogValue> = ["database": .string(directory.database), "reason": .string(lost.reason)]
         let received = ReceivedDatabase.path(in: directory.snap, index: found.base.index)
         if let bytes = Files.stamp(received)?.bytes {
@@ -124,7 +124,7 @@ extension Bootstrap {
 
     /// A Go member's database goes too: the next start would import it, although it is damaged or long outdated.
     private func putAside(_ directory: DataDirectory) throws(FileError) {
-        for path in [directory.snap + "/db", directory.database] {
+        for path in [directory.goDatabase, directory.database] {
             guard let aside = try LostDatabaseFiles.putAside(path) else { continue }
             logger.info("the lost database is kept until another database needs its disk space, and may be removed", ["path": .string(aside)])
         }

@@ -12,14 +12,11 @@ import Storage
 /// Refuses to import upstream etcd's data directory beside an `OlderPeer`. It only reads, and runs before the directory is opened, so that a
 /// refusal changes no file. Files that cannot be read are left to the start, which reports them.
 extension Bootstrap {
-    private var snapDirectory: String { flags.dataDirectory + "/member/snap" }
-    private var logDirectory: String { flags.walDirectory ?? flags.dataDirectory + "/member/wal" }
-
     /// Nil unless upstream etcd has written the current database.
     func upstreamDatabase() -> BoltReader? {
-        let path = snapDirectory + "/db"
+        let path = flags.paths.goDatabase
         guard let database = try? BoltReader(unverified: path), database.checkpointMark == nil else { return nil }
-        return DatabaseChoice.current(in: snapDirectory, log: logDirectory) == path ? database : nil
+        return flags.paths.currentDatabase == path ? database : nil
     }
 
     func refuseImportBesideOlderPeers(of database: BoltReader) throws(StartError) {
@@ -28,7 +25,7 @@ extension Bootstrap {
         let members = (try? database.rows(of: .members).map { MemberRecord(try MemberDescription(json: $0.value.span)) }) ?? []
         let ownURLs = flags.advertisePeerURLs.map(\.text)
         let found = members.filter { !$0.peerURLs.contains(where: ownURLs.contains) }.compactMap(olderPeer)
-        guard !found.isEmpty, let own = logMetadata() else { return }
+        guard !found.isEmpty, let own = try? flags.paths.inspectLog().log.metadata else { return }
         // After a restore or a forced start, older releases keep the rows of former members, which may still run as another cluster.
         let older = found.filter { $0.cluster.id == own.clusterID && $0.cluster[own.memberID] != nil }.map(\.peer)
         guard older.isEmpty else { throw StartError(OlderPeer.refusal(older) + ". Nothing was changed, so upstream etcd can start here again") }
@@ -44,12 +41,6 @@ extension Bootstrap {
             return (try? RemoteCluster.ask(url, peers, flags.peerDialTimeout).get()).map { (peer, $0) }
         }
         return nil
-    }
-
-    private func logMetadata() -> WALMetadata? {
-        do throws(WALFileError) {
-            return try WALReader.recover(logDirectory, snapshots: SnapFiles(snapDirectory), use: .inspection, acceptsLoss: true) { _ in }.log.metadata
-        } catch { return nil }
     }
 }
 

@@ -11,9 +11,7 @@ extension Bootstrap {
     /// continue the database, if it does not.
     func alignLog(_ directory: DataDirectory, _ walDirectory: String) throws {
         let isCopy: Bool = SyncedEnd.isCopy(in: walDirectory)
-        guard isCopy || flags.forceNewCluster,
-            let applied = DatabaseChoice.current(in: directory.snap, log: walDirectory).flatMap(DatabaseChoice.appliedIndex)
-        else { return }
+        guard isCopy || flags.forceNewCluster, let applied = directory.currentDatabase.flatMap(DatabaseChoice.appliedIndex) else { return }
         let recovered: WALReader.Recovered = try readLog(walDirectory, directory, use: .trial)
         let log: RecoveredLog = recovered.log
         guard isCopy || SyncedEnd.read(in: walDirectory)?.isBeyond(log) == true else { return }

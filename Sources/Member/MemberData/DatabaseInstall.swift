@@ -28,7 +28,7 @@ struct DatabaseInstall: ~Copyable {
         self.received = received
         self.mapBytes = mapBytes
         self.snapshot = snapshot
-        path = directory + "/lmdb"
+        path = DataPaths.database(in: directory)
         if Engine.isStore(at: received) {
             temporary = received
             work = nil
@@ -51,7 +51,7 @@ struct DatabaseInstall: ~Copyable {
         let engine: Engine = try Engine.open(
             temporary, inPlaceOf: path, reflecting: snapshot, mapBytes: mapBytes, closingBy: SpaceReturn.close, receiver: IndexLoader.seeded)
         // As etcd does.
-        let bolt: String = Files.directory(of: path) + "/db"
+        let bolt: String = DataPaths.goDatabase(in: Files.directory(of: path))
         guard received != temporary, Files.stamp(bolt) != nil else { return engine }
         do throws(FileError) {
             try Files.rename(received, to: bolt)

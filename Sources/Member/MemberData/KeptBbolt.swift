@@ -40,7 +40,7 @@ package final class KeptBbolt {
         (self.directory, self.mark, self.quotaBytes, self.logger) = (directory, mark, quotaBytes, logger)
     }
 
-    private var path: String { directory + "/db" }
+    private var path: String { DataPaths.goDatabase(in: directory) }
     private var temporary: String { directory + "/tmp-db" }
 
     /// Nil without a checkpoint.

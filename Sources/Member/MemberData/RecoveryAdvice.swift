@@ -28,7 +28,7 @@ package struct RecoveryAdvice {
     /// Adds the way for the last copy of the data to a refusal that advises a replacement.
     func completing(_ error: StartError) -> StartError {
         guard Array(error.description.utf8).contains(Array(Advice.replaceMember.utf8)),
-            ["lmdb", "db"].contains(where: { Files.stamp("\(flags.dataDirectory)/member/snap/\($0)") != nil })
+            [flags.paths.database, flags.paths.goDatabase].contains(where: { Files.stamp($0) != nil })
         else { return error }
         return StartError(
             error.description + (error.description.hasSuffix(".") ? "" : ".")

@@ -147,14 +147,14 @@ struct BitnamiSettings {
     /// Where etcd-swift:latest has its data, if that is where this container's data or only volume is. Its messages send users to this image.
     private func directoryOfLatestImage(_ settings: FlagSettings) -> String? {
         let (name, volume) = (Self.directory(settings), "/etcd-data")
-        guard settings.text("data-dir").isEmpty, !Self.exists(name + "/member"), !Self.exists(dataDirectory + "/member") else { return nil }
+        guard settings.text("data-dir").isEmpty, !Self.holdsMember(name), !Self.holdsMember(dataDirectory) else { return nil }
         let isOnlyVolume = isOnVolume(volume) && !hasOfficialVolume(settings) && !isOnVolume(Self.dataPath)
-        return isOnlyVolume || Self.exists("\(root)\(volume)/\(name)/member") ? "\(root)\(volume)/\(name)" : nil
+        return isOnlyVolume || Self.holdsMember("\(root)\(volume)/\(name)") ? "\(root)\(volume)/\(name)" : nil
     }
 
     /// With etcd's default the data would be lost with the container, while there is a volume for it.
     private func hasOnlyOwnVolume(_ settings: FlagSettings) -> Bool {
-        settings.text("data-dir").isEmpty && !Self.exists(Self.directory(settings) + "/member") && !hasOfficialVolume(settings)
+        settings.text("data-dir").isEmpty && !Self.holdsMember(Self.directory(settings)) && !hasOfficialVolume(settings)
             && isOnVolume(Self.dataPath)
     }
 
@@ -163,8 +163,8 @@ struct BitnamiSettings {
 
     /// Data that exists decides before all else, so that no member starts empty beside its data.
     private func usesOwnDataDirectory(_ settings: inout FlagSettings) -> Bool {
-        if Self.exists(Self.directory(settings) + "/member") { return false }
-        let hasData = Self.exists(dataDirectory + "/member")
+        if Self.holdsMember(Self.directory(settings)) { return false }
+        let hasData = Self.holdsMember(dataDirectory)
         guard !settings.text("data-dir").isEmpty else { return hasData || isOnVolume(Self.dataPath) || !hasOfficialVolume(settings) }
         // Some releases of the bitnami image overwrite this variable.
         guard hasData, case .environment = settings.setting("data-dir").origin else { return false }
@@ -180,7 +180,7 @@ struct BitnamiSettings {
 
     private func checkSnapshot(_ settings: inout FlagSettings) throws(UsageError) {
         let directory = Self.directory(settings)
-        guard let snapshot, !Self.exists(directory + "/member") else { return }
+        guard let snapshot, !Self.holdsMember(directory) else { return }
         guard !isOwnCommand else { return settings.warn("ETCD_START_FROM_SNAPSHOT has no effect: the container has a command of its own") }
         throw UsageError(
             "ETCD_START_FROM_SNAPSHOT is set, and \(directory) holds no member. The member does not restore a snapshot automatically: run `etcdutl "
@@ -200,9 +200,11 @@ struct BitnamiSettings {
         settings.text("data-dir").isEmpty ? settings.text("name") + ".etcd" : settings.text("data-dir")
     }
 
+    private static func exists(_ path: String) -> Bool { Files.stamp(path) != nil }
+
     /// What this user may not look at counts too, so that the member reports it.
-    private static func exists(_ path: String) -> Bool {
-        do throws(FileError) { return try Files.kind(path) != nil } catch { return error.isDenied && path.hasSuffix("/member") }
+    private static func holdsMember(_ directory: String) -> Bool {
+        do throws(FileError) { return try Files.kind(DataPaths(directory).member) != nil } catch { return error.isDenied }
     }
 
     private static func isYes(_ value: String?) -> Bool { ["yes", "true", "1"].contains(value?.lowercased()) }

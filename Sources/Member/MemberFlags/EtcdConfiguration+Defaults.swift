@@ -6,10 +6,10 @@ import TextFormats
 
 /// Values that etcd derives from the machine, and values that it starts on although they make no sense.
 extension EtcdConfiguration {
+    package var paths: DataPaths { DataPaths(dataDirectory, log: walDirectory) }
     /// True if the member has started before, so that the settings for its first start have no effect.
-    package var hasLog: Bool {
-        ((try? Files.list(walDirectory ?? dataDirectory + "/member/wal")) ?? []).contains { $0.hasSuffix(".wal") }
-    }
+    package var hasLog: Bool { ((try? Files.list(paths.log)) ?? []).contains { $0.hasSuffix(".wal") } }
+    package var hasMemberFolder: Bool { Files.stamp(paths.member) != nil }
 
     /// As in etcd, a member that listens on all addresses and advertises none advertises the address of the default route.
     mutating func advertiseDefaultHost(_ flags: FlagSettings) {

@@ -42,7 +42,7 @@ extension EtcdConfiguration {
     /// Logins are exempt, because a password may contain anything.
     private func refuseComments(_ flags: FlagSettings) throws(UsageError) {
         for (name, refusal) in flags.flagsWithComments where !["password", "user", "-dir"].contains(where: name.hasSuffix) {
-            if Files.stamp(dataDirectory + "/member") == nil { throw UsageError(refusal) }
+            if !hasMemberFolder { throw UsageError(refusal) }
         }
         for (name, path) in [(flags.text("data-dir").isEmpty ? "name" : "data-dir", dataDirectory), ("wal-dir", walDirectory ?? "")] {
             if case .environment(let variable) = flags.setting(name).origin { try Variables.checkDirectory(path, namedBy: variable) }

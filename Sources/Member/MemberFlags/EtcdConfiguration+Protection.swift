@@ -65,10 +65,9 @@ extension EtcdConfiguration {
         guard setting.cause == .besideFile, setting.name == "data-dir", flags.text("data-dir").isEmpty else { return }
         let (used, asked): (Files.Stamp?, Files.Stamp?) = (Files.stamp(dataDirectory), Files.stamp(setting.text))
         guard setting.text != dataDirectory, used == nil || used != asked else { return }
-        let hasData: Bool = Files.stamp(dataDirectory + "/member") != nil
         throw UsageError(
             "\(setting.label) \"\(setting.text)\" would be ignored, because only the settings in --config-file apply. Add data-dir to that file"
-                + (hasData ? ". This member's data is in \(dataDirectory), in the working directory: name that, or move the data first" : ""))
+                + (hasMemberFolder ? ". This member's data is in \(dataDirectory), in the working directory: name that, or move the data first" : ""))
     }
 
     /// The protections that the setting most probably means, and whether the member gives them anyway.

@@ -47,15 +47,14 @@ extension EtcdConfiguration {
     /// Where a proxy keeps its files (formats.md §1).
     package var proxyDirectory: String { dataDirectory + "/proxy" }
     /// A member's data takes precedence over `--proxy`.
-    var runsAsProxy: Bool { proxy != nil && !holdsMember }
-    private var holdsMember: Bool { (try? Files.kind(dataDirectory + "/member")) != nil }
+    var runsAsProxy: Bool { proxy != nil && !hasMemberFolder }
 
     /// As in etcd, a proxy's data directory starts a proxy even without `--proxy`. A member would bootstrap an empty cluster there.
     mutating func setProxy(_ flags: FlagSettings) {
         let holdsProxy: Bool = (try? Files.list(proxyDirectory)) != nil
         proxy = flags.text("proxy") == "off" ? nil : ProxyRole(flags)
         guard holdsProxy, proxy == nil else { return }
-        if holdsMember {
+        if hasMemberFolder {
             notes.append("both member and proxy directories exist in \(dataDirectory); starting as a member, and ignoring \(proxyDirectory)")
         } else {
             proxy = ProxyRole(flags)

@@ -35,6 +35,7 @@ package struct DataBackup {
     private static let attemptsMax: Int = 10
 
     private var building: String { target + "/member.backup" }
+    private var built: DataPaths { DataPaths(member: building, log: targetLog) }
 
     package func run() throws(ToolError) {
         for (name, path) in [("data-dir", directory), ("backup-dir", target)] where path.isEmpty {
@@ -43,7 +44,7 @@ package struct DataBackup {
         try ReaderProcess.avoidIDOfMember(in: directory)
         let source = try MemberFiles(directory, log: log)
         try reported {
-            if try Files.kind(target + "/member") != nil { throw ToolError("\(target)/member exists; name an empty directory as --backup-dir") }
+            if try Files.kind(DataPaths(target).member) != nil { throw ToolError("\(target)/member exists; name an empty directory as --backup-dir") }
             if !targetLog.isEmpty, try WALReader.exists(targetLog) {
                 throw ToolError("there is a log in \(targetLog); name an empty directory as --backup-wal-dir")
             }
@@ -55,7 +56,7 @@ package struct DataBackup {
                 throw error
             }
             try Files.syncDirectory(building)
-            try Files.rename(building, to: target + "/member")
+            try Files.rename(building, to: DataPaths(target).member)
             try Files.syncDirectory(target)
         }
     }
@@ -77,7 +78,7 @@ package struct DataBackup {
     private func copy(_ source: MemberFiles) throws {
         // An earlier attempt may have been killed.
         try Files.removeTree(building)
-        try Files.makeDirectories(building + "/snap")
+        try Files.makeDirectories(built.snap)
         // The log comes first: what a running member commits meanwhile is then in the database or in neither.
         let recovered = try source.readLog()
         var backend = try openDatabase(source)
@@ -106,7 +107,7 @@ package struct DataBackup {
         v2.writeSnapshot(into: &text)
         let snapshot = RaftSnapshot(
             index: base.index, term: base.term, configuration: ConfState(voters: [place.id]), data: Bytes(text.freeze()))
-        try SnapFiles(building + "/snap").save(snapshot)
+        try built.snapshots.save(snapshot)
         var entries: [Entry] = recovered.log.entries.filter { $0.index > base.index }.map(emptied)
         // The database of a running member may be ahead of the log that was read before it.
         while case let next = (entries.last?.index ?? base.index).next, next <= applied.index {
@@ -119,14 +120,14 @@ package struct DataBackup {
             try raiseRevision(after: FoundLog(snapshot: snapshot, entries: entries, state: state, memberID: place.id, clusterID: .zero), place, base)
         }
         var wal = try WALWriter.create(
-            targetLog.isEmpty ? building + "/wal" : targetLog,
+            built.log,
             metadata: WALMetadata(memberID: MemberID(Entropy.number()), clusterID: ClusterID(Entropy.number())), entries: entries, state: state)
         try wal.save(snapshot.record)
     }
 
     /// The log is applied first, because its transactions compare the original revisions.
     private func raiseRevision(after log: FoundLog, _ place: MemberRecord, _ base: WALSnapshot) throws {
-        let engine: Engine = try imported(building + "/snap/db", growingBy: log.entries.reduce(0) { $0 + $1.data.count })
+        let engine: Engine = try imported(built.goDatabase, growingBy: log.entries.reduce(0) { $0 + $1.data.count })
         do {
             var replay: LogReplay = try LogReplay(log, engine: engine, hashSeed: Entropy.number())
             try replay.run(takesUncommitted: true)
@@ -154,7 +155,7 @@ package struct DataBackup {
         if let ours = source.database { return try Backend(Engine.open(reading: ours)) }
         guard hasV3Keys else { return .inMemory() }
         let bolt: String = building + "/import-source"
-        try copyBetweenCommits("\(source.snap)/db", to: bolt)
+        try copyBetweenCommits(source.paths.goDatabase, to: bolt)
         return try Backend(imported(bolt, growingBy: 0))
     }
 
@@ -179,7 +180,7 @@ package struct DataBackup {
         let writer = hasV3Keys ? backend.makeWriter() : Backend.inMemory().makeWriter()
         let (index, compaction): ([UInt8]?, [UInt8]?) = Self.progress(of: backend)
         var isAtIndex: Bool = true
-        var export = try BoltExport(to: building + "/snap/db", hasV2Keys: false) { bucket, rows in
+        var export = try BoltExport(to: built.goDatabase, hasV2Keys: false) { bucket, rows in
             switch bucket {
             case .members: rows = [(Array(place.id.hex.utf8), Array(place.json.utf8))]
             case .membersRemoved, .cluster: rows = []
@@ -204,7 +205,7 @@ package struct DataBackup {
         }
         backend.renew()
         guard !hasV3Keys || isAtIndex && Self.progress(of: backend).compaction == compaction else { throw Overtaken() }
-        try FileDescriptor(building + "/snap/db", [.write]).sync()
+        try FileDescriptor(built.goDatabase, [.write]).sync()
         for name in ["import", "import-lock", "import-source"] where try Files.kind("\(building)/\(name)") != nil {
             try Files.remove("\(building)/\(name)")
         }

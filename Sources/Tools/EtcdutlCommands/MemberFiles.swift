@@ -8,19 +8,18 @@ import StoreV2
 
 /// The files of a member, ours or a Go one, for tools that read them and change nothing. The member may run, unless it is locked.
 package struct MemberFiles {
-    let snap: String
-    package let log: String
+    let paths: DataPaths
+    package var log: String { paths.log }
 
     /// `log`: empty for the place inside the data directory.
     package init(_ directory: String, log: String) throws(ToolError) {
-        snap = "\(directory)/member/snap"
-        self.log = log.isEmpty ? "\(directory)/member/wal" : log
+        paths = DataPaths(directory, log: log)
         do throws(WALFileError) { if try WALReader.exists(self.log) { return } } catch { throw ToolError("\(error)") }
         throw ToolError("there is no log in \(self.log): \(directory) is not the data directory of a member, or its log is elsewhere (--wal-dir)")
     }
 
     /// Our database. A Go member has none.
-    package var database: String? { DatabaseChoice.current(in: snap, log: log) == "\(snap)/lmdb" ? "\(snap)/lmdb" : nil }
+    package var database: String? { paths.currentDatabase == paths.database ? paths.database : nil }
 
     /// Keeps a member from running as long as the result lives. Nil if it runs already.
     func lockIfStopped() -> FileDescriptor? {
@@ -37,7 +36,7 @@ package struct MemberFiles {
         var attemptsLeft = 5
         while true {
             do throws(WALFileError) {
-                return try WALReader.recover(log, snapshots: SnapFiles(snap), use: .inspection) { notice in
+                return try WALReader.recover(log, snapshots: paths.snapshots, use: .inspection) { notice in
                     Logger.tool.warn("write-ahead log", ["notice": .string(notice)])
                 }
             } catch {

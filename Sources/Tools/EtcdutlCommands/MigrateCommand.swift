@@ -78,7 +78,7 @@ enum MigrateCommand {
         var export = try BoltExport(to: building, hasV2Keys: false)
         while try export.step(writer) == .more {}
         try FileDescriptor(building, [.write]).sync()
-        try Files.rename(building, to: "\(snap)/db")
+        try Files.rename(building, to: DataPaths.goDatabase(in: snap))
         try Files.syncDirectory(snap)
         for name in try Files.list(snap) where name.hasPrefix("lmdb") { try Files.remove("\(snap)/\(name)") }
         if try Files.kind(member.directory.formerGoDatabase) != nil { try Files.remove(member.directory.formerGoDatabase) }

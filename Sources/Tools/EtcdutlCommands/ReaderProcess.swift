@@ -1,4 +1,5 @@
 import CEtcdSystem
+import EtcdBase
 import EtcdSystem
 import Glibc
 import Offline
@@ -9,7 +10,7 @@ package enum ReaderProcess {
     /// If a process with this one's ID has the database of `dataDirectory` open, runs the whole command again in a child and exits with its status.
     /// To be called before the command has any effect.
     package static func avoidIDOfMember(in dataDirectory: String) throws(ToolError) {
-        guard isOwnIDRegistered(in: dataDirectory + "/member/snap/lmdb-lock") else { return }
+        guard isOwnIDRegistered(in: DataPaths(dataDirectory).database + "-lock") else { return }
         var child: pid_t = 0
         let failure: Int32 = unsafe posix_spawn(&child, "/proc/self/exe", nil, nil, Swift.CommandLine.unsafeArgv, environ)
         guard failure == 0 else {

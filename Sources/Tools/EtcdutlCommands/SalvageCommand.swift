@@ -35,7 +35,7 @@ enum SalvageCommand {
             let name = input.arguments[0]
             let place: OutputPlace = try reported { try OutputPlace(name) }
             let (directory, log): (String, String) = (input.flags.text("data-dir"), input.flags.text("wal-dir"))
-            if LostDatabaseFiles.candidates(in: directory + "/member/snap").isEmpty { _ = try StoppedMember(directory, input.flags) }
+            if LostDatabaseFiles.candidates(in: DataPaths(directory).snap).isEmpty { _ = try StoppedMember(directory, input.flags) }
             let lock: FileDescriptor = try StoppedMember.keepStopped(directory, timeout: input.flags.duration("timeout"))
             defer { _ = lock.path }
             let member: StoredFiles = try StoredFiles(directory, log: log, takesUncommitted: true)
@@ -57,11 +57,11 @@ enum SalvageCommand {
     private static func salvage(_ member: StoredFiles, to path: String) throws -> SalvageReport {
         if try Files.kind(path) != nil { throw ToolError("\(path) exists; name another file") }
         let part = try PartFile(for: path)
-        let snap: String = member.path + "/member/snap"
+        let snap: String = DataPaths(member.path).snap
         guard case (let source, var report)? = try LostDatabaseFiles.salvage(in: snap, to: part.path) else {
             throw ToolError("nothing was saved: no change in \(snap)/lmdb has a valid checksum; builds before the first release wrote none")
         }
-        if source != snap + "/lmdb" { StandardStreams.errorLine("Note: the data is from \(source), which the member has put aside") }
+        if source != DataPaths.database(in: snap) { StandardStreams.errorLine("Note: the data is from \(source), which the member has put aside") }
         let findings: LogFindings = try member.complete(part.path, &report)
         findings.tell()
         if findings.applied > 0, report.intactFrom == nil {

@@ -12,11 +12,11 @@ package struct StoppedMember {
 
     /// `log`: empty for the place inside the data directory.
     package init(_ path: String, log: String = "", timeout: Interval) throws(ToolError) {
-        database = "\(path)/member/snap/lmdb"
-        let current: String? = DatabaseChoice.current(in: path + "/member/snap", log: log.isEmpty ? path + "/member/wal" : log)
+        let paths = DataPaths(path, log: log)
+        database = paths.database
         func isFile(_ path: String) throws(ToolError) -> Bool { try reported { try Files.kind(path) == .file } }
-        guard try isFile(database), current ?? database == database else {
-            if try isFile("\(path)/member/snap/db") {
+        guard try isFile(database), paths.currentDatabase ?? database == database else {
+            if try isFile(paths.goDatabase) {
                 throw ToolError("\(path) is the data directory of a Go etcd; use the etcdutl that came with it")
             }
             throw ToolError("there is no database \(database): \(path) is not the data directory of a member")
@@ -27,7 +27,7 @@ package struct StoppedMember {
     /// Only takes the lock, for a directory on which no member would start.
     package static func keepStopped(_ path: String, timeout: Interval) throws(ToolError) -> FileDescriptor {
         let limit: Instant = timeout > .zero ? Clock.now + timeout : .distantFuture
-        let layout: String = path + "/member/layout"
+        let layout: String = DataPaths(path).layoutFile
         repeat {
             do throws(FileError) {
                 let file: FileDescriptor = try FileDescriptor(layout, [.write, .create])

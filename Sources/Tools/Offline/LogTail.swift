@@ -28,7 +28,7 @@ struct LogTail {
         do { try survey() } catch { giveUp(error.description) }
     }
 
-    private var snapshots: SnapFiles? { files.member.map { SnapFiles($0 + "/snap") } }
+    private var snapshots: SnapFiles? { files.member.map { DataPaths(member: $0).snapshots } }
 
     private mutating func giveUp(_ reason: String) {
         isNeeded = false

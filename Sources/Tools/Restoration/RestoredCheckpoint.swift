@@ -21,12 +21,15 @@ package enum RestoredCheckpoint {
         }
     }
 
-    /// The files that `write` creates in the folder `member`, besides the checkpoint.
-    static let companions: [String] = ["incarnation", DataDirectory.keepBboltName]
+    /// Removes the files that `write` creates besides the checkpoint.
+    static func removeCompanions(in paths: DataPaths) throws(FileError) {
+        for file in [paths.incarnationFile, paths.keepBboltFile] { try Files.removeTree(file) }
+    }
 
     /// Unless the file `isRequired`, it is left out where the member would not keep it either.
     static func write(_ store: BackendWriter, for purpose: BboltPurpose, isRequired: Bool, inMember member: String) throws {
-        try Files.replace("\(member)/\(DataDirectory.keepBboltName)", with: Bytes(purpose.rawValue))
+        let paths = DataPaths(member: member)
+        try Files.replace(paths.keepBboltFile, with: Bytes(purpose.rawValue))
         guard try purpose == .fileOnly || !store.hasV2KeysWithoutPlace() else {
             guard isRequired else { return }
             throw ToolError(
@@ -35,8 +38,8 @@ package enum RestoredCheckpoint {
                     + "etcd-swift on the restored directory, and follow docs/guide/upgrades.md#back-to-etcd")
         }
         // A member continues only a checkpoint that has the number of its own directory.
-        let incarnation: UInt64 = try DataDirectory.takeIncarnation(member + "/incarnation")
-        try BoltCheckpoint.create(member + "/snap/db").commit(store, mark: incarnation)
-        try Files.syncDirectory(member + "/snap")
+        let incarnation: UInt64 = try DataDirectory.takeIncarnation(paths.incarnationFile)
+        try BoltCheckpoint.create(paths.goDatabase).commit(store, mark: incarnation)
+        try Files.syncDirectory(paths.snap)
     }
 }

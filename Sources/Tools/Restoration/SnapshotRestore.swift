@@ -73,12 +73,12 @@ package struct SnapshotRestore {
         self.identityPath = identityPath
     }
 
-    private var log: String { walDirectory ?? dataDirectory + "/member/wal" }
-    private var member: String { dataDirectory + "/member" }
+    private var log: String { DataPaths(dataDirectory, log: walDirectory).log }
+    private var member: String { DataPaths(dataDirectory).member }
     /// Decided once, by `placed`.
     var isInPlace = false
     private var building: String { "\(isInPlace ? member : dataDirectory)/\(DataDirectory.restoring)" }
-    private var snap: String { (isInPlace ? member : building) + "/snap" }
+    private var snap: String { DataPaths(member: isInPlace ? member : building).snap }
     /// Where the log is built. A log inside `member` gets its final name together with everything else.
     private var logWhileBuilding: String {
         let member = PathText.absolute(member) + "/"
@@ -147,8 +147,8 @@ package struct SnapshotRestore {
             if isLogApart, (try? WALReader.exists(log)) == true { try? Files.removeContents(log) }
             if isInPlace {
                 try? Files.removeContents(snap)
-                try? Files.removeTree(DataDirectory.siteMemoryFile(inMember: member))
-                for name in RestoredCheckpoint.companions { try? Files.removeTree("\(member)/\(name)") }
+                try? Files.removeTree(DataPaths(dataDirectory).siteMemoryFile)
+                try? RestoredCheckpoint.removeCompanions(in: DataPaths(dataDirectory))
             }
             try? Files.removeTree(building)
             if case .bolt? = error as? BackendError {} else { digest?.stop() }
@@ -210,7 +210,7 @@ package struct SnapshotRestore {
             try Files.removeContents(log)
             if isInPlace {
                 try Files.removeContents(snap)
-                for name in RestoredCheckpoint.companions { try Files.removeTree("\(member)/\(name)") }
+                try RestoredCheckpoint.removeCompanions(in: DataPaths(dataDirectory))
             }
         }
         for name in try Files.list(building) where name != "lock" { try Files.removeTree(building + "/" + name) }
@@ -225,7 +225,7 @@ package struct SnapshotRestore {
     private var fields: KeyValuePairs<String, LogValue> {
         [
             "path": .string(snapshot), "wal-dir": .string(log), "data-dir": .string(dataDirectory),
-            "snap-dir": .string(dataDirectory + "/member/snap"),
+            "snap-dir": .string(DataPaths(dataDirectory).snap),
         ]
     }
 
@@ -238,7 +238,7 @@ package struct SnapshotRestore {
     /// The directories that a restore would make may be there, as mount points.
     private func holdsNothing(_ path: String) throws(FileError) -> Bool {
         guard try Files.kind(path) != nil else { return true }
-        let own = [member + "/snap", log].map { PathText.absolute($0) + "/" }
+        let own = [DataPaths(dataDirectory).snap, log].map { PathText.absolute($0) + "/" }
         for name in try Files.list(path) where name != DataDirectory.restoring && name != Files.lostAndFound {
             let inner = PathText.absolute("\(path)/\(name)")
             // A log that an interrupted restore has written may lie in the data directory.
@@ -250,7 +250,7 @@ package struct SnapshotRestore {
 
     /// Returns the text of the v2 store for the `.snap` file, the snapshot's term, and the members that it had.
     private func restoreDatabase(_ file: String, _ digest: DigestCheck?, _ progress: (Int, Int) -> Void) throws -> (Bytes, Term, [MemberRecord]) {
-        let path = snap + "/lmdb"
+        let path = DataPaths.database(in: snap)
         let input = try SnapshotInput(file)
         let mapBytes = Engine.mapBytes(forFileOf: input.bytes)
         let source = try PortableSnapshot(input.path, scratch: building)

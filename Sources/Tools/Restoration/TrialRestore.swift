@@ -21,7 +21,7 @@ package struct TrialRestore: ~Copyable {
             skipsHashCheck: false, revisionBump: 0, marksCompacted: false, logger: Logger(level: .error))
         restore.omitsLongRows = true
         try restore.run { _, _ in }
-        try self.init(database: directory + "/member/snap/lmdb")
+        try self.init(database: DataPaths(directory).database)
     }
 
     /// Loads the keys of a database that is restored already.

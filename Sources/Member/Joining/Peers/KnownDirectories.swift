@@ -12,7 +12,7 @@ package final class KnownDirectories {
 
     /// `directory`: `member` in the data directory.
     package init(_ directory: String, logger: Logger) {
-        path = directory + "/incarnations"
+        path = DataPaths(member: directory).incarnationsFile
         files = RetriedFiles(logger: logger)
         numbers = Self.load(path, logger)
     }

@@ -128,11 +128,10 @@ extension PodLink: PodMember {
 
     package func inspectData() -> VolumeData? {
         state.withLock { $0.storedTLS = nil }
-        let snap: String = flags.dataDirectory + "/member/snap"
-        let log: String = flags.dataDirectory + "/member/wal"
         do {
-            guard try WALReader.exists(log) else { return try Files.kind(snap) == nil || Files.list(snap).isEmpty ? nil : .unreadable }
-            let found = FoundLog(try WALReader.recover(log, snapshots: SnapFiles(snap), use: .inspection, acceptsLoss: true) { _ in })
+            let contents = try flags.paths.contents()
+            guard contents.hasLog else { return contents.isEmpty ? nil : .unreadable }
+            let found = FoundLog(try flags.paths.inspectLog())
             // The log's commit index lags, so all its entries count.
             let members: [MemberRecord] = found.members
             let voters: [MemberID] = members.filter { !$0.isLearner }.map(\.id)

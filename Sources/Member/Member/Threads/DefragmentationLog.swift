@@ -12,7 +12,7 @@ struct DefragmentationLog {
     private let bytesBefore: Int64
 
     init(beginningIn directory: String, _ logger: Logger) {
-        path = directory + "/lmdb"
+        path = DataPaths.database(in: directory)
         self.logger = logger
         bytesBefore = Files.stamp(path)?.bytes ?? 0
         logger.info(

@@ -250,7 +250,7 @@ struct LogDriver: ~Copyable {
         let bytes = appended.reduce(0) { sum, entries in entries.reduce(sum) { $0 + $1.data.count + 64 } }
         guard let needed = space.wrote(bytes, now: Clock.now) else { return }
         // A lost database must not be what writes, or the log's next segment, have no room for. Until it has a successor, it may be the last copy.
-        if Files.stamp(snapshots.directory + "/lmdb") != nil {
+        if Files.stamp(DataPaths.database(in: snapshots.directory)) != nil {
             try? LostDatabaseFiles.giveWay(to: needed + Int64(WALLimits().segmentBytes), in: snapshots.directory, for: "what is written", logger)
         }
         let change = space.look(for: needed)

@@ -17,7 +17,7 @@ enum RunningJob {
     case install(InstallJob)
 
     init(_ job: BackgroundWork.Job, directory: String, version: String, mapBytes: Int, logger: Logger) throws(BackendError) {
-        if job.copiesDatabase, let bytes = Files.stamp(directory + "/lmdb")?.bytes {
+        if job.copiesDatabase, let bytes = Files.stamp(DataPaths.database(in: directory))?.bytes {
             // A lost database must not be in the way of backups, or of followers that have lost theirs.
             try? LostDatabaseFiles.giveWay(to: 2 * bytes, in: directory, for: "a copy of the present one", logger)
         }

@@ -1,4 +1,5 @@
 import DataFiles
+import EtcdBase
 import EtcdSystem
 import Storage
 import Synchronization
@@ -24,7 +25,7 @@ package final class DatabaseTransfer: Sendable {
         self.path = path
         self.reserveBytes = reserveBytes
         store = path + "-store"
-        keepsBbolt = Files.stamp(Files.directory(of: path) + "/db") != nil
+        keepsBbolt = Files.stamp(DataPaths.goDatabase(in: Files.directory(of: path))) != nil
         var file = try FileDescriptor(path, [.write, .create, .truncate])
         file.returnsSpaceSlowly = true
         self.file = file

@@ -39,7 +39,7 @@ struct RestoreSource {
         }
         label = try admin.argument("the snapshot file")
         guard let machine = admin.machine, label.hasPrefix("/members/"), Files.stamp(label) == nil else {
-            if Files.stamp(label + "/member") == nil { try admin.checkSnapshot(label) }
+            if Files.stamp(DataPaths(label).member) == nil { try admin.checkSnapshot(label) }
             path = label
             return
         }

@@ -60,7 +60,7 @@ struct ClusterKeep {
     /// Zero without a path.
     private static func number(ofDirectory path: String) throws(ExitError) -> UInt64 {
         guard !path.isEmpty else { return 0 }
-        guard let number = DataDirectory.incarnation(inMember: path + "/member") else {
+        guard let number = DataDirectory.incarnation(inMember: DataPaths(path).member) else {
             throw .arguments("--data-dir is \(GoText.quote(path)), where member/incarnation cannot be read; check the path and its permissions")
         }
         return number

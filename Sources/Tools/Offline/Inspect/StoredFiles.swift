@@ -34,8 +34,8 @@ package struct StoredFiles {
                 let names = try Files.list(path)
                 let isInside = names.contains { ["db", "lmdb"].contains($0) || $0.hasSuffix(".wal") }
                 let folder = names.contains("member") ? path + "/member" : isInside ? path + "/.." : path
-                database =
-                    [path, folder + "/snap"].lazy.compactMap { DatabaseChoice.current(in: $0, log: log.isEmpty ? folder + "/wal" : log) }.first
+                let paths = DataPaths(member: folder, log: log)
+                database = DatabaseChoice.current(in: path, log: paths.log) ?? paths.currentDatabase
                 member = folder
             case .other, nil: (database, member) = (nil, nil)
             }
@@ -45,7 +45,7 @@ package struct StoredFiles {
                 Files.stamp(path) == nil ? "\(path): no such file or directory" : "\(path) is not a regular file; save its content to a regular file")
         }
         let isFile = database == path
-        let places = log.isEmpty ? member.map { (isFile ? [] : [path]) + [$0 + "/wal"] } ?? [] : [log]
+        let places = log.isEmpty ? member.map { (isFile ? [] : [path]) + [DataPaths(member: $0).log] } ?? [] : [log]
         let found: String?
         do { found = try places.first(where: WALReader.exists) } catch {
             // A database is of use without a log that cannot be read.
@@ -67,7 +67,7 @@ package struct StoredFiles {
         let folder = Files.directory(of: file)
         guard folder.hasSuffix("/snap"), ["db", "lmdb"].contains(file.split(separator: "/").last) else { return nil }
         let member = Files.directory(of: folder)
-        return member.hasSuffix("/member") || Files.stamp(member + "/wal") != nil ? member : nil
+        return member.hasSuffix("/member") || Files.stamp(DataPaths(member: member).log) != nil ? member : nil
     }
 
     /// The warning for a database without a log.

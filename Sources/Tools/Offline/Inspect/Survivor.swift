@@ -31,9 +31,9 @@ package struct Survivor {
     package init(_ files: StoredFiles) throws(ToolError) {
         guard !files.isInUse else { throw ToolError("a member runs on \(files.path). Stop all members first: what they hold may still change") }
         path = files.path
-        let folder = files.member ?? path
-        log = try LogSurvey(files.requireLog(), from: (try? SnapFiles(folder + "/snap").names())?.last?.index ?? .zero)
-        origin = (try? Files.read(folder + "/origin", bytesMax: 256)).flatMap { Origin(text: $0.string) }
+        let paths = DataPaths(member: files.member ?? path)
+        log = try LogSurvey(files.requireLog(), from: (try? paths.snapshots.names())?.last?.index ?? .zero)
+        origin = (try? paths.readOrigin()).flatMap { Origin(text: $0) }
         var kept: StoredFiles = files
         kept.takesUncommitted = true
         var findings: LogFindings = LogFindings()

@@ -52,9 +52,9 @@ extension DataReplacement {
 
     /// A machine may have been switched off during several restores.
     private func noteSuccession(of name: String, after cluster: ClusterID, memberRevision: Int64?) throws(ToolError) {
-        let built: String = staging(name) + "/member"
+        let built: String = DataPaths(staging(name)).member
         var descent: Descent = DataDirectory.descent(inMember: built) ?? Descent().child
-        let earlier: [UInt64] = DataDirectory.descent(inMember: directories.path(name) + "/member")?.replacedClusters ?? []
+        let earlier: [UInt64] = DataDirectory.descent(inMember: directories.paths(name).member)?.replacedClusters ?? []
         descent.replacedClusters = [cluster.rawValue] + earlier.prefix(7)
         descent.memberRevision = memberRevision ?? 0
         try reported { try DataDirectory.write(descent, inMember: built) }
@@ -79,16 +79,16 @@ extension DataReplacement {
         }
         StandardStreams.errorLine("\(kept) has \(directories.describe(kept: kept))")
         for name in members {
-            let (source, target) = (directories.keptData(name, kept), staging(name) + "/member")
+            let (source, target) = (directories.keptData(name, kept), DataPaths(staging(name)).member)
             try reported {
                 guard try Files.kind(source) != nil else { return }
                 // The copy begins another history than the original may have had since. So it gets other numbers (`BoltOrigin`).
                 try Self.copyTree(source, to: target, without: ["incarnation", "incarnations"])
                 // Clients have seen later revisions than these.
-                let path = target + "/origin"
-                guard try Files.kind(path) != nil, var origin = Origin(text: try Files.read(path, bytesMax: 256).string) else { return }
+                let copy = DataPaths(member: target)
+                guard var origin = try copy.readOrigin().flatMap({ Origin(text: $0) }) else { return }
                 origin.rewoundAt = Clock.wallNanoseconds / 1_000_000_000
-                try Files.replace(path, with: Bytes(origin.text + "\n"))
+                try Files.replace(copy.originFile, with: Bytes(origin.text + "\n"))
             }
         }
     }
@@ -104,7 +104,7 @@ extension DataReplacement {
     /// To be called after `stopMembers`, for the one member of a machine. The members that still have the data which is put aside must not fence
     /// the copy. That is safe, because the two clusters cannot both have a majority of the same machines.
     package func overruleCurrentData(inKept kept: String) throws(ToolError) {
-        let (current, copy): (String, String) = (directories.path(names[0]) + "/member", directories.keptData(names[0], kept))
+        let (current, copy): (String, String) = (directories.paths(names[0]).member, directories.keptData(names[0], kept))
         guard let descent = DataDirectory.descent(inMember: current), let cluster = directories.owner(ofKeptLog: names[0], kept)?.cluster,
             descent.replacedClusters.contains(cluster.rawValue)
         else { return }

@@ -46,14 +46,14 @@ package final class DataReplacement {
     }
 
     private func marks(_ name: String) -> RestoreMarks { RestoreMarks(directories.path(name)) }
-    private func member(_ name: String) -> String { directories.path(name) + "/member" }
+    private func member(_ name: String) -> String { directories.paths(name).member }
 
     /// A data directory in which to build the member's new data. If it stays empty, the member gets none.
     package func staging(_ name: String) -> String { marks(name).folder + "/new" }
 
     private func claim(_ name: String) throws {
         let (path, folder) = (directories.path(name), marks(name).folder)
-        if !directories.holdTheirLogs, try !WALReader.exists(member(name) + "/wal"), !SnapFiles(member(name) + "/snap").isEmpty {
+        if !directories.holdTheirLogs, try !WALReader.exists(directories.paths(name).log), !directories.paths(name).snapshots.isEmpty {
             throw ToolError("\(path) has no log. If it is elsewhere (--wal-dir), use etcdutl snapshot restore; if it is lost, add --no-wal-dir")
         }
         try Files.makeDirectories(folder)
@@ -77,10 +77,10 @@ package final class DataReplacement {
 
     /// Ours lock the first file, and members of both kinds the newest segment of their log. Nil if the member runs.
     private func lockData(_ name: String) throws(FileError) -> [HeldFile]? {
-        let log = member(name) + "/wal"
+        let log = directories.paths(name).log
         let newest = ((try? Files.list(log)) ?? []).compactMap { WALSegmentName(fileName: $0) }.max()
         var locks: [HeldFile] = []
-        for path in [member(name) + "/layout"] + (newest.map { ["\(log)/\($0)"] } ?? []) where Files.stamp(path) != nil {
+        for path in [directories.paths(name).layoutFile] + (newest.map { ["\(log)/\($0)"] } ?? []) where Files.stamp(path) != nil {
             guard let lock = try HeldFile.lock(path) else { return nil }
             locks.append(lock)
         }
@@ -135,7 +135,7 @@ package final class DataReplacement {
                 try directories.owner?.take(marks(name).replacingFile)
             }
             for name in names {
-                let isKept = try Files.kind("\(directories.keptFolder(name))/\(kept)/member") != nil
+                let isKept = try Files.kind(directories.keptData(name, kept)) != nil
                 try replace(name, keeping: isKept ? fresh : kept)
             }
             try markFinished()
@@ -158,15 +158,15 @@ package final class DataReplacement {
         try Files.makeDirectories(folder)
         for path in [directories.keptFolder(name), folder] { try directories.owner?.take(path) }
         if try Files.kind(member(name)) != nil {
-            do throws(FileError) { try Files.rename(member(name), to: folder + "/member") } catch {
+            do throws(FileError) { try Files.rename(member(name), to: DataPaths(folder).member) } catch {
                 guard error.mayComeFromOpenFile else { throw error }
                 // The marks still keep the member from starting.
                 dataLocks[name] = nil
-                try Files.rename(member(name), to: folder + "/member")
+                try Files.rename(member(name), to: DataPaths(folder).member)
             }
         }
         try Files.syncDirectory(folder)
-        let source: String = movedCopy.map { directories.keptData(name, $0) } ?? staging(name) + "/member"
+        let source: String = movedCopy.map { directories.keptData(name, $0) } ?? DataPaths(staging(name)).member
         if try Files.kind(source) != nil { try Files.rename(source, to: member(name)) }
         try Files.syncDirectory(directories.path(name))
         if let movedCopy { try Files.removeTree(directories.keptEntry(name, movedCopy)) }

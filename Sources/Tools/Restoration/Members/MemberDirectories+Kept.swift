@@ -17,13 +17,11 @@ extension MemberDirectories {
     /// The member's former folder `member`. It is missing if the member had no data.
     func keptData(_ member: String, _ name: String) -> String { keptEntry(member, name) + (Self.isRenamedByHand(name) ? "" : "/member") }
 
-    func hasKeptData(_ member: String, _ name: String) -> Bool {
-        ["snap", "wal"].contains { (try? Files.list("\(keptData(member, name))/\($0)"))?.isEmpty == false }
-    }
+    func hasKeptData(_ member: String, _ name: String) -> Bool { (try? DataPaths(member: keptData(member, name)).contents())?.isEmpty == false }
 
     /// Whose log is in the member's part of a kept copy; nil without one.
     package func owner(ofKeptLog member: String, _ name: String) -> (member: MemberID, cluster: ClusterID)? {
-        guard let log = try? LogSurvey(keptData(member, name) + "/wal", from: LogIndex(.max)), log.member != .zero else { return nil }
+        guard let log = try? LogSurvey(DataPaths(member: keptData(member, name)).log, from: LogIndex(.max)), log.member != .zero else { return nil }
         return (log.member, log.cluster)
     }
 

@@ -26,8 +26,8 @@ extension MemberDirectories {
     /// The highest revision in the members' data and in their kept copies. A running member shows only the revision with which its history began.
     package var knownRevision: Int64 {
         let copies: [String] = kept.flatMap { copy in copy.members.map { keptData($0, copy.name) } }
-        let revisions: [Int64] = (names.map { path($0) + "/member" } + copies).flatMap { folder -> [Int64] in
-            let origin: Origin? = (try? Files.read(folder + "/origin", bytesMax: 256)).flatMap { Origin(text: $0.string) }
+        let revisions: [Int64] = (names.map { paths($0).member } + copies).flatMap { folder -> [Int64] in
+            let origin: Origin? = (try? DataPaths(member: folder).readOrigin()).flatMap { Origin(text: $0) }
             let stored: StoredKeys? = try? StoredKeys(StoredFiles(folder, logFlag: nil), identityPath: nil, appliesLog: false)
             return [origin?.revision ?? 0, stored?.revision ?? 0]
         }
@@ -45,7 +45,7 @@ extension MemberDirectories {
     /// Describes the newest data among the members' parts of a kept copy.
     package func describe(kept name: String) -> String {
         let parts: [(member: String, log: LogSurvey?)] = names.filter { hasKeptData($0, name) }.map { member in
-            (member, try? LogSurvey(keptData(member, name) + "/wal", from: LogIndex(.max)))
+            (member, try? LogSurvey(DataPaths(member: keptData(member, name)).log, from: LogIndex(.max)))
         }
         guard let newest = parts.max(by: { $0.log?.state.commit ?? .zero < $1.log?.state.commit ?? .zero }) else { return "no data" }
         let current: Set<ClusterID> = Set(names.compactMap { owner(ofLog: $0)?.cluster })

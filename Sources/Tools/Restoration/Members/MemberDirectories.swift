@@ -25,7 +25,7 @@ package struct MemberDirectories {
         }
         self.root = root
         names = founders + others.filter { (try? Files.kind("\(root)/\($0)")) == .directory }
-        self.owner = names.lazy.compactMap { FileOwner(of: "\(root)/\($0)/member") }.first ?? owner
+        self.owner = names.lazy.compactMap { FileOwner(of: DataPaths("\(root)/\($0)").member) }.first ?? owner
     }
 
     /// For one member of a cluster whose other members are on other machines.
@@ -36,14 +36,14 @@ package struct MemberDirectories {
         root = dataDirectory
         names = [name]
         isSingle = true
-        self.owner = FileOwner(of: dataDirectory + "/member") ?? owner
+        self.owner = FileOwner(of: DataPaths(dataDirectory).member) ?? owner
     }
 
-    package var hasData: Bool { names.contains { (try? Files.kind(path($0) + "/member")) != nil } }
+    package var hasData: Bool { names.contains { (try? Files.kind(paths($0).member)) != nil } }
 
     /// Whose log is in the member's folder; nil without one. The member may be running.
     package func owner(ofLog name: String) -> (member: MemberID, cluster: ClusterID)? {
-        guard let log = try? LogSurvey(path(name) + "/member/wal", from: LogIndex(.max)), log.member != .zero else { return nil }
+        guard let log = try? LogSurvey(paths(name).log, from: LogIndex(.max)), log.member != .zero else { return nil }
         return (log.member, log.cluster)
     }
 
@@ -52,33 +52,19 @@ package struct MemberDirectories {
 
     /// The members that the most advanced log lists. Nil if no log lists a member.
     var newestMembers: [MemberRecord]? {
-        let views: [(commit: LogIndex, members: [MemberRecord])] = names.compactMap { name in
-            let member: String = path(name) + "/member"
-            do {
-                let found: WALReader.Recovered = try WALReader.recover(member + "/wal", snapshots: SnapFiles(member + "/snap"), use: .inspection) {
-                    _ in
-                }
-                let owner: WALMetadata = found.log.metadata
-                let log = FoundLog(
-                    snapshot: found.snapshot, entries: found.log.entries, state: found.log.state, memberID: owner.memberID, clusterID: owner.clusterID
-                )
-                return (log.state.commit, log.members)
-            } catch {
-                // A restore must also work if a log is lost or damaged.
-                return nil
-            }
-        }
-        return views.filter { !$0.members.isEmpty }.max { $0.commit < $1.commit }?.members
+        // A restore must also work if a log is lost or damaged.
+        let logs = names.compactMap { try? FoundLog(paths($0).inspectLog(acceptsLoss: false)) }
+        return logs.filter { !$0.members.isEmpty }.max { $0.state.commit < $1.state.commit }?.members
     }
 
+    func paths(_ name: String) -> DataPaths { DataPaths(path(name)) }
     package func path(_ name: String) -> String { isSingle ? root : "\(root)/\(name)" }
 
     /// Whether a snapshot with this origin shows a state that these members have gone through.
     func knows(origin: UInt64) -> Bool {
         names.contains { name in
-            let member = path(name) + "/member"
-            let known = (try? Files.read(member + "/incarnations", bytesMax: 1 << 20).string).flatMap { Incarnations(text: $0) }
-            return DataDirectory.incarnation(inMember: member) == origin || known?.contains(number: origin) == true
+            let known = (try? Files.read(paths(name).incarnationsFile, bytesMax: 1 << 20).string).flatMap { Incarnations(text: $0) }
+            return DataDirectory.incarnation(inMember: paths(name).member) == origin || known?.contains(number: origin) == true
         }
     }
 }

@@ -24,19 +24,18 @@ package struct RejoiningData {
     }
 
     private let directories: MemberDirectories
-    private let member: String
-    private var database: String { member + "/snap/lmdb" }
+    private let paths: DataPaths
     /// Nil: the log begins at index 0.
     private var base: RaftSnapshot?
 
     package init(_ replacement: DataReplacement, name: String) throws(ToolError) {
         directories = replacement.directories
-        member = replacement.staging(name) + "/member"
-        try reported { try Files.makeDirectories(member + "/snap") }
+        paths = DataPaths(replacement.staging(name))
+        try reported { try Files.makeDirectories(paths.snap) }
     }
 
     package mutating func load(_ file: String, identityPath: String?, skipsHashCheck: Bool) throws(ToolError) -> Content {
-        let source = try OpenedDatabase(StoredFiles(snapshot: file, logFlag: nil), identityPath: identityPath, scratch: member)
+        let source = try OpenedDatabase(StoredFiles(snapshot: file, logFlag: nil), identityPath: identityPath, scratch: paths.member)
         directories.announce(source)
         return try source.file.reading { path throws(ToolError) in try load(unpacked: path, skipsHashCheck: skipsHashCheck) }
     }
@@ -44,14 +43,14 @@ package struct RejoiningData {
     private mutating func load(unpacked file: String, skipsHashCheck: Bool) throws(ToolError) -> Content {
         let input = try SnapshotInput(file)
         if !skipsHashCheck { try input.checkDigest { _ in true } }
-        let source = try PortableSnapshot(file, scratch: member)
+        let source = try PortableSnapshot(file, scratch: paths.member)
         defer { withExtendedLifetime(source) {} }
         let snapshot = source.path
         let mapBytes = input.bytes * 3 + (1 << 30)
         do {
-            var work = try BoltImport(snapshot, to: database, mapBytes: mapBytes, decodesRows: true)
+            var work = try BoltImport(snapshot, to: paths.database, mapBytes: mapBytes, decodesRows: true)
             while try work.step() == .more {}
-            let backend = try Backend(Engine.open(imported: database, mapBytes: mapBytes))
+            let backend = try Backend(Engine.open(imported: paths.database, mapBytes: mapBytes))
             let membership = try Membership(clusterID: .zero, from: backend)
             let v2 = try V2Store(from: backend)
             base = try RaftSnapshot(at: backend.appliedIndex, term: backend.appliedTerm, describing: backend)
@@ -75,7 +74,7 @@ package struct RejoiningData {
 
     /// What a member with the loaded data answers to HashKV; see `TrialRestore.hash`.
     package func hash(compactedTo compacted: Int64) throws(ToolError) -> UInt32? {
-        var keys = try TrialRestore(database: database)
+        var keys = try TrialRestore(database: paths.database)
         return try keys.hash(compactedTo: compacted)
     }
 
@@ -83,8 +82,8 @@ package struct RejoiningData {
     package mutating func unload() throws(ToolError) {
         base = nil
         try reported {
-            try Files.removeTree(member + "/snap")
-            try Files.makeDirectories(member + "/snap")
+            try Files.removeTree(paths.snap)
+            try Files.makeDirectories(paths.snap)
         }
     }
 
@@ -98,15 +97,15 @@ package struct RejoiningData {
         let metadata = WALMetadata(memberID: MemberID(memberID), clusterID: ClusterID(clusterID))
         try reported {
             if let base {
-                try SnapFiles(member + "/snap").save(base)
-                var log = try WALWriter.create(member + "/wal", metadata: metadata)
+                try paths.snapshots.save(base)
+                var log = try WALWriter.create(paths.log, metadata: metadata)
                 try log.save(base.record, HardState(term: base.term, vote: .zero, commit: base.index))
             } else {
-                try Backend.open(path: database, mapBytes: 1 << 20).makeWriter().sync()
-                _ = try WALWriter.create(member + "/wal", metadata: metadata, entries: entries, state: state)
+                try Backend.open(path: paths.database, mapBytes: 1 << 20).makeWriter().sync()
+                _ = try WALWriter.create(paths.log, metadata: metadata, entries: entries, state: state)
             }
-            try Files.syncDirectory(member + "/snap")
-            try Files.syncDirectory(member)
+            try Files.syncDirectory(paths.snap)
+            try Files.syncDirectory(paths.member)
         }
     }
 }

@@ -61,7 +61,7 @@ struct MachineSetup {
             throw .arguments("this machine has no /etc/default/etcd. Install the package, or set ETCD_DATA_DIR for this command and for the member")
         }
         var path: String = environment.dataDirectory ?? stateDirectory + "/default"
-        let isUnused: Bool = ["/member", "/credentials"].allSatisfy { Files.stamp(path + $0) == nil }
+        let isUnused: Bool = [DataPaths(path).member, path + "/credentials"].allSatisfy { Files.stamp($0) == nil }
         let isSample: Bool = environment.dataDirectory == nil || path == stateDirectory + "/m1" && environment.variables["ETCD_NAME"] != nil
         if environment.file != nil, isUnused, isSample { path = "\(stateDirectory)/\(settings.name)" }
         // The member's user must get through each folder that is made here.

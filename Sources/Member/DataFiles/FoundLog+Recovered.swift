@@ -1,4 +1,3 @@
-import DataFiles
 import StateMachine
 import Storage
 

@@ -56,6 +56,7 @@ let modules: [(tier: Tier, optimization: Optimization, name: String, dependencie
     (.core, .size, "StoreV2", ["EtcdBase", "EtcdWire", "Storage"]),
     (.core, .speed, "Membership", ["EtcdBase", "EtcdWire", "Storage", "CEtcdOpenSSL"]),
     (.core, .none, "Histories", ["EtcdBase", "EtcdWire", "Storage", "Membership"]),
+    (.core, .none, "Startup", ["EtcdBase", "Membership"]),
     (.core, .speed, "StateMachine", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Lease", "Auth", "StoreV2", "Membership", "Histories"]),
     (.core, .size, "Safeguards", ["EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Auth", "StoreV2", "Membership", "Histories", "StateMachine"]),
     (
@@ -120,14 +121,14 @@ let modules: [(tier: Tier, optimization: Optimization, name: String, dependencie
         .logic, .none, "Joining",
         [
             "EtcdBase", "EtcdWire", "Raft", "Storage", "Membership", "Histories", "StateMachine", "Replica", "EtcdSystem", "EtcdNetwork", "EtcdHTTP",
-            "CommandLine", "Service", "EtcdClientCore", "MemberFlags", "DataFiles", "Pods", "Peer", "MemberPages", "CEtcdSystem",
+            "CommandLine", "Service", "EtcdClientCore", "MemberFlags", "DataFiles", "Pods", "Peer", "MemberPages", "Startup", "CEtcdSystem",
         ]
     ),
     (
         .logic, .none, "MemberData",
         [
             "EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "StoreV2", "Membership", "Histories", "StateMachine", "Safeguards", "Replica",
-            "EtcdSystem", "TextFormats", "CommandLine", "Service", "MemberFlags", "DataFiles", "Peer", "Joining", "CEtcdSystem",
+            "EtcdSystem", "TextFormats", "CommandLine", "Service", "MemberFlags", "DataFiles", "Peer", "Startup", "Joining", "CEtcdSystem",
         ]
     ),
     (
@@ -142,7 +143,7 @@ let modules: [(tier: Tier, optimization: Optimization, name: String, dependencie
         .logic, .none, "DiscoveryService",
         [
             "EtcdBase", "EtcdWire", "StoreV2", "EtcdSystem", "EtcdNetwork", "EtcdHTTP", "CommandLine", "Service", "EtcdClientCore", "MemberFlags",
-            "APIV2", "Member", "CEtcdSystem",
+            "APIV2", "Joining", "Member", "CEtcdSystem",
         ]
     ),
     (
@@ -219,7 +220,7 @@ let modules: [(tier: Tier, optimization: Optimization, name: String, dependencie
 let sourceFolders: [String: [String]] = [
     "Core": [
         "EtcdBase", "EtcdWireCore", "EtcdWireAdmin", "EtcdWire", "Raft", "Storage", "MVCC", "Membership", "Histories", "Lease", "Auth", "StoreV2",
-        "StateMachine", "Safeguards", "Replica", "Simulation", "Exploration",
+        "Startup", "StateMachine", "Safeguards", "Replica", "Simulation", "Exploration",
     ],
     "Platform": ["EtcdSystem", "EtcdNetwork", "EtcdHTTP", "TextFormats", "CommandLine", "Service", "Gateway"],
     "Client": ["EtcdCoordination", "EtcdClientCore", "Etcd"],
@@ -262,6 +263,7 @@ let tests: [(name: String, dependencies: [String])] = [
     ("LeaseTests", ["EtcdBase", "Lease"]),
     ("AuthTests", ["EtcdBase", "EtcdWire", "Storage", "Auth"]),
     ("ClusterTests", ["EtcdBase", "EtcdWire", "Membership", "Histories", "Safeguards"]),
+    ("StartupTests", ["EtcdBase", "Membership", "Startup"]),
     ("CoordinationTests", ["EtcdBase", "EtcdWire", "EtcdCoordination"]),
     ("StoreV2Tests", ["EtcdBase", "EtcdWire", "Storage", "StoreV2"]),
     (
@@ -297,7 +299,7 @@ let tests: [(name: String, dependencies: [String])] = [
         [
             "EtcdBase", "EtcdWire", "Raft", "Storage", "MVCC", "Membership", "StateMachine", "Replica", "EtcdSystem", "EtcdNetwork", "EtcdHTTP",
             "CommandLine", "Service", "MemberFlags", "DataFiles", "Peer", "MemberPages", "Joining", "MemberData", "Member", "CEtcdSystem",
-            "TestSupport",
+            "Startup", "TestSupport",
         ]
     ),
     (
@@ -332,7 +334,8 @@ let tests: [(name: String, dependencies: [String])] = [
 // `Tests` has the same folders. Tests of the whole product are in none of them.
 let testFolders: [String: [String]] = [
     "Core": [
-        "BaseTests", "WireTests", "RaftTests", "StorageTests", "MVCCTests", "ClusterTests", "LeaseTests", "AuthTests", "StoreV2Tests", "ReplicaTests",
+        "BaseTests", "WireTests", "RaftTests", "StorageTests", "MVCCTests", "ClusterTests", "StartupTests", "LeaseTests", "AuthTests", "StoreV2Tests",
+        "ReplicaTests",
         "SafeguardsTests", "SimulationTests", "ExplorationTests",
     ],
     "Platform": ["PlatformTests", "HTTPTests", "CommandLineTests", "ServiceTests", "GatewayTests"],

@@ -138,7 +138,7 @@ spec:
             - {name: client, containerPort: 2379}
             - {name: peer, containerPort: 2380}
             - {name: metrics, containerPort: 2381}
-          # A member that waits for its cluster has not started yet. It must not be ended for that.
+          # The member of an earlier image does not answer while it waits for its cluster. It must not be ended for that.
           startupProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 43200}
           # Alive, not "has a majority": to end members that lack one would keep them from ever finding it.
           # A hung member ignores SIGTERM, so the probe has a shorter grace period than the pod.

@@ -13,6 +13,13 @@ package enum Advice {
         "this member was silent for longer than --spare-after, so the cluster has removed it and a spare has taken its place. To use this machine "
         + "again, add it as a learner with an empty data directory and --wal-dir; it can be the next spare"
 
+    /// The last step of a replacement whose commands a message spells out.
+    package static let startAsPrinted: String =
+        "start it with --initial-cluster-state=existing, the --initial-cluster that was printed, and an empty --data-dir and --wal-dir"
+
+    /// How the reason begins with which a waiting member rejects a call. Tools recognize such a member by it.
+    package static let waitsWithoutData: String = "this member has no data"
+
     package static let replaceMember =
         "If the other members are healthy without this one (etcdctl endpoint health), remove it from the cluster and add it again with an empty "
         + "data directory and --wal-dir; otherwise restore a backup into a new directory. " + keepData

@@ -42,6 +42,7 @@ package enum EtcdProgram {
                     + "Git SHA: \(Release.commit)")
         case .serve(let flags, let warnings):
             let unlisted = flags.settings.flatMap(OwnListing.begin)
+            _ = ProcessRestart.hasHappened
             exit(serve(flags, warnings + (unlisted.map { [$0] } ?? []), arguments, proxy))
         }
     }
@@ -92,11 +93,9 @@ package enum EtcdProgram {
         MemoryLimit.adopt(logger)
         FilesInMemory.count(in: [flags.paths.snap, flags.paths.log])
         do throws(StartError) {
-            try SetupWait(flags: flags, logger: logger).run()
-            let flags: EtcdConfiguration = try AdditionWait(flags: flags, logger: logger).run()
-            try RestoreWatch.begin(flags.dataDirectory, startsAgain: flags.awaitsSetup, logger)
-            let pod: PodLink? = try PodLink(flags, logger: logger)
-            let member = try Member(pod?.awaitAdmission() ?? flags, logger: logger, pod: pod) { () throws(UsageError) in
+            let start = try MemberStart(flags, logger: logger).prepare()
+            let pod = start.pod
+            let member = try Member(start) { () throws(UsageError) in
                 guard case .serve(let flags, _) = try read(arguments) else { return flags }
                 return flags
             }

@@ -95,7 +95,7 @@ package enum HealthCheck {
 
     private static func ask(_ target: Target, for path: String) -> Outcome {
         let checksLiveness: Bool = path == livenessPath
-        // Such a member takes connections and answers none: asking it would take longer than a health check may.
+        // The client port of such a member is closed or silent, and it may have no metrics port.
         if target.isMember, isStarting(tasks: "/proc/\(target.process)/task") {
             StandardStreams.outputLine("the member is starting; its log says what it waits for")
             return checksLiveness ? .healthy : .failed

@@ -73,8 +73,9 @@ package final class Member {
 
     /// Opens the data directory, recovers, and starts all threads but the caller's. `run` then serves.
     @_optimize(none)
-    package init(_ flags: EtcdConfiguration, logger: Logger, pod: PodLink? = nil, settingsSource: @escaping SettingsSource) throws(StartError) {
-        self.pod = pod
+    package init(_ start: MemberStart, settingsSource: @escaping SettingsSource) throws(StartError) {
+        let (flags, logger) = (start.flags, start.logger)
+        pod = start.pod
         self.flags = flags
         self.logger = logger
         self.settingsSource = settingsSource
@@ -90,27 +91,22 @@ package final class Member {
         // Members that start together ask each other whether they have run before: who cannot answer yet refuses at once.
         let peerListeners = try openListeners(
             flags.listenPeerURLs, security.peers, "peer traffic", flag: "listen-peer-urls", listensAtOnce: false)
-        let listeners = try openListeners(flags.listenClientURLs, security.clients, "client requests", flag: "listen-client-urls")
-        let httpListeners = try openListeners(flags.listenClientHTTPURLs, security.clients, "HTTP requests", flag: "listen-client-http-urls")
-        let metricsListeners: [Listener] =
-            if let server = pod?.livenessServer { server.listeners } else {
-                try openListeners(flags.listenMetricsURLs, security.clients, "metrics", flag: "listen-metrics-urls")
-            }
+        let isOpen = !start.keepsClientPortsClosed
+        let listeners = try openListeners(flags.listenClientURLs, security.clients, "client requests", flag: "listen-client-urls", listensAtOnce: isOpen)
+        let httpListeners = try openListeners(
+            flags.listenClientHTTPURLs, security.clients, "HTTP requests", flag: "listen-client-http-urls", listensAtOnce: isOpen)
+        let metricsListeners = try openListeners(flags.listenMetricsURLs, security.clients, "metrics", flag: "listen-metrics-urls")
         let processors = Processors.count
         let clientThreads = flags.clientThreads ?? ClientLoop.threads(processors: processors)
         var configuration = try ReplicaConfiguration(starting: flags, logger: logger)
         configuration.commitNewsWait = flags.sharesTurns ? ReplicaAlarm.commitNewsWait : .zero
         configuration.readers = ReplicaDriver.readerCount
         configuration.refusesOlderPeers = !flags.allowsOlderPeers
-        let probe = StartProbe(
-            listeners: peerListeners, clientListeners: listeners + httpListeners + (pod?.livenessServer == nil ? metricsListeners : []),
-            dialer: security.dialer, limits: PeerLimits(flags, connections: connections.peers), logger: logger)
-        let found = try Bootstrap(
-            flags: flags, peers: HTTPRemotePeers(dialer: security.dialer), replicaConfiguration: configuration, logger: logger, probe: probe,
-            pod: pod
-        ).run(now: Clock.now)
-        pod?.livenessServer?.stop()
-        if pod == nil { readdition = Readdition(found, flags: flags, peers: HTTPRemotePeers(dialer: security.dialer)) }
+        let probe = StartProbe(listeners: peerListeners, dialer: security.dialer, limits: PeerLimits(flags, connections: connections.peers))
+        let found = try start.standingIn(metrics: metricsListeners, clients: listeners + httpListeners, peers: peerListeners, security) {
+            try Bootstrap(start, replicaConfiguration: configuration, probe: probe).run()
+        }
+        if pod == nil { readdition = Readdition(found, start) }
         metrics.register(found.memberID, quotaBytes: configuration.quotaBytes, features: flags.featureGates)
         security.register(in: metrics.registry)
         try security.watchOpenConnections(flags)
@@ -125,7 +121,7 @@ package final class Member {
         // A process that may use one processor would take the time for polling from its own work.
         if processors > 1 { for own in clients.map(\.loop) + [peerLoop] { own.pollTime = flags.busyPollTime } }
         if !flags.sharesTurns { for own in clients.map(\.loop) + [peerLoop] { own.keepTurns() } }
-        let peers = try start(found, connections, status, security.dialer)
+        let peers = try startThreads(found, connections, status, security.dialer)
         agent = try startAgent(found, status)
         peers.agent = agent
         keepPodInformed(of: status, peers.transport, cluster: found.clusterID, id: found.memberID)
@@ -243,7 +239,7 @@ package final class Member {
         identity.origin = found.origin
         var configuration = ReplicaConfiguration(flags)
         (configuration.memberID, configuration.clusterID) = (found.memberID, found.clusterID)
-        let mapBytes = Bootstrap<HTTPRemotePeers>.mapBytes(flags)
+        let mapBytes = Bootstrap.mapBytes(flags)
         return PeerThread(
             index: UInt8(clients.count), loop: peerLoop, identity: identity, limits: PeerLimits(flags, connections: connections), dialer: dialer,
             directory: found.directory,
@@ -259,7 +255,7 @@ package final class Member {
 
     /// Starts all threads but that of the peers, whose listeners come first.
     @_optimize(none)
-    private func start(
+    private func startThreads(
         _ found: Bootstrapped, _ connections: ConnectionShares, _ status: SharedStatus, _ dialer: Dialer
     ) throws(StartError) -> PeerThread {
         let peers = makePeers(found, connections.peers, status, dialer)
@@ -290,7 +286,7 @@ package final class Member {
             threads.append(
                 try Thread.start(name: "background") {
                     var thread = BackgroundThread(
-                        writer: parts.writer, mapBytes: Bootstrap<HTTPRemotePeers>.mapBytes(flags), directory: directory.snap,
+                        writer: parts.writer, mapBytes: Bootstrap.mapBytes(flags), directory: directory.snap,
                         inbox: backgroundInbox, replica: replicaInbox, logger: logger, metrics: metrics, pause: flags.compactionSleepInterval,
                         rowsPerSlice: flags.compactionBatchLimit, onLoss: { control.post(.lostFile($0)) })
                     (thread.bbolt, thread.status) = (parts.bbolt, status)
@@ -346,6 +342,8 @@ package final class Member {
     package func run() -> Int32 {
         let handler = ControlHandler(self)
         loop.addTurnHandler(handler, phase: .receive)
+        // systemd's watchdog has kept running through the restart, although the member may have to wait for a quorum.
+        if ProcessRestart.hasHappened { beginSignsOfLife() }
         let terminal = ControllingTerminal()
         do throws(SystemError) {
             let signals = try Signals(loop) { [unowned self] number in

@@ -13,9 +13,9 @@ import Storage
 /// What a start does with `member/snap/db`.
 extension Bootstrap {
     /// The compat image keeps the file in a new or restored directory. The purpose is stored immediately, in case this start fails.
-    func applyImageDefaultForBbolt(_ directory: DataDirectory, hasLog: Bool) throws(FileError) {
-        let isNew: Bool = hasLog ? directory.isFirstUse : !directory.hasDatabase
-        guard flags.isInCompatImage, flags.keepsBbolt == nil, isNew, Files.stamp(directory.keepBboltFile) == nil else { return }
+    func applyImageDefaultForBbolt(_ directory: DataDirectory) throws {
+        guard flags.isInCompatImage, flags.keepsBbolt == nil, Files.stamp(directory.keepBboltFile) == nil else { return }
+        guard try directory.paths.contents().hasLog ? directory.isFirstUse : !directory.hasDatabase else { return }
         let isFromUpstream: Bool = Files.stamp(directory.goDatabase) != nil && directory.checkpointMark == nil
         try directory.store(isFromUpstream ? .rollback : .fileOnly)
     }
@@ -43,7 +43,7 @@ extension Bootstrap {
         let isFinished: Bool = flags.maxClusterVersion == nil && directory.bboltPurpose == .heldVersion
         let wasOn: Bool = directory.checkpointMark != nil || Files.stamp(directory.keepBboltFile) != nil
         var decided: Bootstrap = self
-        decided.flags.keepsBbolt = flags.keepsBbolt ?? (isFirstImport || wasOn && !isFinished)
+        decided.keepsBbolt = flags.keepsBbolt ?? (isFirstImport || wasOn && !isFinished)
         return decided
     }
 
@@ -56,7 +56,7 @@ extension Bootstrap {
             // Upstream etcd does not keep it, and its files may have been put back over ours.
             if stored == nil { try SyncedEnd.remove(in: directory.log) }
             try Files.rename(directory.database, to: outdated)
-        } else if !imports, stored != directory.incarnation, decided.flags.keepsBbolt == true {
+        } else if !imports, stored != directory.incarnation, decided.keepsBbolt {
             try putGoDatabaseAside(directory)
         }
         do {
@@ -70,7 +70,7 @@ extension Bootstrap {
     }
 
     func configureBbolt(_ configuration: inout ReplicaConfiguration, _ directory: DataDirectory, _ engine: Engine) throws {
-        guard flags.keepsBbolt == true else { return }
+        guard keepsBbolt else { return }
         configuration.ownV2SnapshotBytesMax = .max
         configuration.bbolt = keepsFileOnly(directory) ? .fileOnly : .kept
         if configuration.bbolt == .kept { try prepareForRollback(&configuration, engine) }
@@ -92,7 +92,7 @@ extension Bootstrap {
 
     /// Once the member has recovered.
     func keepOrDropBbolt(_ directory: DataDirectory, _ store: BackendWriter) throws -> KeptBbolt? {
-        guard flags.keepsBbolt == true else {
+        guard keepsBbolt else {
             if directory.checkpointMark != nil {
                 try Files.removeLarge(directory.goDatabase)
                 try Files.syncDirectory(directory.snap)

@@ -12,7 +12,7 @@ import StoreV2
 extension Bootstrap {
     /// Opens the database, and holds it against the log before either is changed. The origin is nil if it has to be learnt from a leader.
     func checkedDatabase(
-        for found: FoundLog, hasAllChanges: Bool, _ directory: DataDirectory, _ walDirectory: String
+        for found: FoundLog, hasAllChanges: Bool, _ directory: DataDirectory
     ) throws -> (Engine, Origin?) {
         let isImported = (Files.stamp(directory.database)?.bytes ?? 0) == 0
         let engine = try upToDate(openEngine(directory), directory, found)
@@ -22,9 +22,9 @@ extension Bootstrap {
             let lacksSnapshot: Bool = found.base.index == .zero && !hasAllChanges
             // Such a log does not explain the restored keys.
             if !lacksSnapshot || database.entryMark != nil || (try? storedOrigin(directory))?.isEmpty != false {
-                try found.checkBelongs(database, .init(database: directory.snap, log: walDirectory))
+                try found.checkBelongs(database, .init(database: directory.snap, log: directory.log))
             }
-            let origin = try origin(of: database, found, directory, walDirectory)
+            let origin = try origin(of: database, found, directory)
             guard !lacksSnapshot || origin?.isEmpty != false else {
                 throw StartError(
                     "this member was restored from a snapshot, and the .snap file of that restore is missing in \(directory.snap) or damaged. Put it "
@@ -42,7 +42,7 @@ extension Bootstrap {
     // MARK: The origin
 
     /// It is found at the first start, and not by the restore. So it makes no difference whose `etcdutl` has made the directory.
-    private func origin(of database: borrowing Backend, _ found: FoundLog, _ directory: DataDirectory, _ walDirectory: String) throws -> Origin? {
+    private func origin(of database: borrowing Backend, _ found: FoundLog, _ directory: DataDirectory) throws -> Origin? {
         let stored = try storedOrigin(directory)
         guard found.isAtFounding(database.appliedIndex) else { return stored }
         let isRestored = found.base.index > .zero
@@ -51,7 +51,7 @@ extension Bootstrap {
             let own = DataPaths(directory.path).log
             if isRestored, found.entries.contains(where: { $0.term > Term(1) }), directory.log != own, try WALReader.exists(own) {
                 throw StartError(
-                    "the database in \(directory.snap) and the log in \(walDirectory) do not belong together: the restore has written its log to "
+                    "the database in \(directory.snap) and the log in \(directory.log) do not belong together: the restore has written its log to "
                         + "\(own). Start without --wal-dir, or restore again with a new --wal-dir; nothing was changed")
             }
             return try newOrigin(of: database, isRewound: isRestored, directory)
@@ -68,7 +68,7 @@ extension Bootstrap {
         if found.entries.isEmpty { return try newOrigin(of: database, isRewound: true, directory) }
         guard present.differs(from: stored), present.forced.differs(from: stored) else { return stored }
         throw StartError(
-            "the log in \(walDirectory) continues \(stored) (\(directory.originFile)), but the database in \(directory.snap) is one with "
+            "the log in \(directory.log) continues \(stored) (\(directory.originFile)), but the database in \(directory.snap) is one with "
                 + "\(present): they come from different restores. Put the files back that belong together, or restore into a new directory; "
                 + "nothing was changed")
     }

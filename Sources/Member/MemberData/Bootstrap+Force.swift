@@ -7,36 +7,38 @@ import Joining
 import MemberFlags
 import Membership
 import Replica
+import Startup
 import StateMachine
 import Storage
 
 /// `--force-new-cluster`: whether it takes effect, which is decided before any file changes, and what it then writes.
 extension Bootstrap {
-    /// Returns the start to make. Its flag is off if it is ignored or refused.
-    func questioningForce(_ memory: Sitepb.Memory, _ directory: DataDirectory, _ walDirectory: String) throws -> Bootstrap {
-        // A copy at another address is forced for the first time.
-        let wasForcedLast: Bool = memory.forcedAt == flags.advertisePeerURLs.map(\.text)
-        guard flags.forceNewCluster else {
-            if wasForcedLast { try noteFlag(wasRefused: false, memory, directory) }
-            return self
-        }
+    /// Returns whether the flag takes effect.
+    mutating func checkForce(_ memory: Sitepb.Memory, _ directory: DataDirectory) throws -> Bool {
         // The start reports a log that cannot be read.
-        guard let probe, let found = try? FoundLog(directory.paths.inspectLog()) else { return self }
+        guard let found = try? FoundLog(directory.paths.inspectLog()) else { return true }
         let check = ForceCheck(found, memory, origin: try storedOrigin(directory), flags, directory)
-        logger.info("before it forces a new cluster, this member checks whether a majority of the current cluster is running")
-        var start: Bootstrap = self
-        guard let obstacle = try check.obstacle(probe, isFlagLeftOver: wasForcedLast, patience: replicaConfiguration.patience) else {
-            start.replicaConfiguration.listeningTime = .zero
-            start.forcesCopy = check.isAtOtherAddress || SyncedEnd.isCopy(in: walDirectory)
-            return start
+        let obstacle = try start.waiting(for: .formerPeers) {
+            try check.obstacle(probe, isFlagLeftOver: wasForcedLast(memory), patience: replicaConfiguration.patience)
+        }
+        guard let obstacle else {
+            replicaConfiguration.listeningTime = .zero
+            forcesCopy = check.isAtOtherAddress || SyncedEnd.isCopy(in: directory.log)
+            return true
         }
         logger.warn(
             "--force-new-cluster is ignored, because \(Self.text(obstacle)). Nothing was changed, and this member starts as an ordinary member. "
                 + "Next time, start it without --force-new-cluster: the setting takes effect again at a start that finds no majority")
-        if !wasForcedLast { try noteFlag(wasRefused: true, memory, directory) }
-        start.flags.forceNewCluster = false
-        return start
+        if !wasForcedLast(memory) { try noteFlag(wasRefused: true, memory, directory) }
+        return false
     }
+
+    func noteAbsenceOfFlag(_ memory: Sitepb.Memory, _ directory: DataDirectory) throws {
+        if !flags.forceNewCluster, wasForcedLast(memory) { try noteFlag(wasRefused: false, memory, directory) }
+    }
+
+    /// A copy at another address is forced for the first time.
+    private func wasForcedLast(_ memory: Sitepb.Memory) -> Bool { memory.forcedAt == flags.advertisePeerURLs.map(\.text) }
 
     private static func text(_ obstacle: Verdict.ForceObstacle) -> String {
         switch obstacle {

@@ -12,7 +12,7 @@ extension Bootstrap {
     /// A restore without `--initial-cluster` makes a cluster of one. If each member of a cluster is restored like that, each serves alone.
     func refuseLoneRestore(_ found: FoundLog, origin: Origin?, _ directory: DataDirectory) throws {
         let isListedWithOthers: Bool = replicaConfiguration.statedMembership?.members.count ?? 0 > 1
-        guard isListedWithOthers, !flags.forceNewCluster, try siteMemory(directory).descent(of: origin).isProvisional else { return }
+        guard isListedWithOthers, !forces, try siteMemory(directory).descent(of: origin).isProvisional else { return }
         let members: [MemberRecord] = found.membership.sorted
         guard members.map(\.peerURLs) == [["http://localhost:2380"]], try siteMemory(directory).forcedAt.isEmpty else { return }
         let urls: String = flags.advertisePeerURLs.map(\.text).joined(separator: ",")

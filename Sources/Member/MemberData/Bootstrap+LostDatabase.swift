@@ -30,7 +30,7 @@ struct LostDatabase: Error {
 /// A member whose database is lost gets another by itself, without a break in what it has promised to the cluster: from the log, if that
 /// begins with the cluster, and otherwise from the leader. The old file is kept while there is room (`LostDatabaseFiles`).
 extension Bootstrap {
-    func replace(_ lost: LostDatabase, _ directory: DataDirectory, _ walDirectory: String, now: Instant) throws -> Bootstrapped {
+    func replace(_ lost: LostDatabase, _ directory: DataDirectory) throws -> Bootstrapped {
         let found = FoundLog(try directory.paths.inspectLog(acceptsLoss: false))
         let fields: KeyValuePairs<String, LogValue> = ["database": .string(directory.database), "reason": .string(lost.reason)]
         let received = ReceivedDatabase.path(in: directory.snap, index: found.base.index)
@@ -38,7 +38,7 @@ extension Bootstrap {
             logger.warn("the database is lost; replacing it with the copy that the leader has sent", fields)
             try putAside(directory)
             if !Engine.isStore(at: received) { try makeRoom(for: bytes, directory) }
-            do { return try resume(directory, walDirectory, now: now) } catch {
+            do { return try resume(directory) } catch {
                 guard let another = LostDatabase(error) else { throw error }
                 logger.warn("the database that the leader has sent is damaged too, and is removed", ["reason": .string(another.reason)])
                 _ = try directory.snapshots.removeReceived()
@@ -46,13 +46,13 @@ extension Bootstrap {
         }
         let isAlone = !found.members.contains { $0.id != found.memberID && !$0.isLearner }
         // All of the log is in memory while it is applied. From this size on, the leader's database is the cheaper way.
-        let logBytes = try bytes(in: walDirectory)
+        let logBytes = try bytes(in: directory.log)
         let isShort = logBytes <= MemoryLimit.ofProcess.bound(1 << 30, part: 4)
         if isAlone, !isShort {
             logger.warn(
                 "the database is lost; reading the whole log, which may need as much memory as the size of the log", ["log-bytes": .int(logBytes)])
         }
-        if isAlone || isShort, try WALReader.holdsAllChanges(walDirectory) {
+        if isAlone || isShort, try WALReader.holdsAllChanges(directory.log) {
             logger.warn("the database is lost, and is made again from the log", fields)
             try putAside(directory)
             try makeRoom(for: logBytes, directory)
@@ -60,18 +60,18 @@ extension Bootstrap {
             // database would seem to be older than the log.
             try directory.snapshots.remove(directory.snapshots.names())
             try Files.syncDirectory(directory.snap)
-            return try resume(directory, walDirectory, now: now)
+            return try resume(directory)
         }
-        guard !flags.forceNewCluster, !isAlone else {
-            if try salvage(for: found, directory) { return try resume(directory, walDirectory, now: now) }
+        guard !forces, !isAlone else {
+            if try salvage(for: found, directory) { return try resume(directory) }
             if directory.checkpointMark != nil, try LostDatabaseFiles.putAside(directory.database) != nil {
                 logger.warn("the database is lost, and is made again from the log and the bbolt checkpoint", fields)
-                do { return try resume(directory, walDirectory, now: now) } catch { guard LostDatabase(error) != nil else { throw error } }
+                do { return try resume(directory) } catch { guard LostDatabase(error) != nil else { throw error } }
             }
-            throw StartError(adviceWithoutOthers(lost, found, directory, walDirectory))
+            throw StartError(adviceWithoutOthers(lost, found, directory))
         }
         logger.warn("the database is lost; this member starts without a database, and gets a copy from the cluster's leader", fields)
-        let recovered = try readLog(walDirectory, directory)
+        let recovered = try readLog(directory)
         let log = FoundLog(recovered).withoutDatabase()
         let wal = try WALWriter(recovered, unsafeNoSync: flags.unsafeNoFsync)
         try putAside(directory)
@@ -83,7 +83,7 @@ extension Bootstrap {
         }
         // The log refers to none that is left. The next one needs the room.
         _ = try directory.snapshots.removeReceived()
-        return try assemble(directory, walDirectory, log, wal, .memory(MemoryDisk()), try storedOrigin(directory), now: now)
+        return try assemble(directory, log, wal, .memory(MemoryDisk()), try storedOrigin(directory))
     }
 
     /// Makes a database of the intact rows if all present data is among them. The history before a lost row is compacted, so that no answer is wrong.
@@ -136,15 +136,15 @@ extension Bootstrap {
         try LostDatabaseFiles.giveWay(to: 2 * bytes, in: directory.snap, for: "another", logger)
     }
 
-    private func adviceWithoutOthers(_ lost: LostDatabase, _ found: FoundLog, _ directory: DataDirectory, _ walDirectory: String) -> String {
+    private func adviceWithoutOthers(_ lost: LostDatabase, _ found: FoundLog, _ directory: DataDirectory) -> String {
         let others =
-            flags.forceNewCluster
+            forces
             ? "--force-new-cluster makes a cluster of this member's own data. Name the data directory of another member, start this one without the "
                 + "flag while others run, or restore a backup"
             : "no other member has a copy. Restore a backup"
         let advice: RecoveryAdvice = RecoveryAdvice(flags: flags)
         let salvage: String = LostDatabaseFiles.candidates(in: directory.snap).isEmpty ? "" : ". Without a backup, \(advice.salvage)"
-        return "the database \(directory.database) is lost: \(lost.reason). The log in \(walDirectory) has only the changes after entry "
+        return "the database \(directory.database) is lost: \(lost.reason). The log in \(directory.log) has only the changes after entry "
             + "\(found.base.index), and \(others): \(advice.restore("BACKUP"))\(salvage)"
     }
 }

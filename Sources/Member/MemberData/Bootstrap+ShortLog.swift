@@ -9,19 +9,19 @@ import Storage
 extension Bootstrap {
     /// For a copy of a running member, whose files are of different moments, and for a forced start on a log whose synced end is lost. Makes the log
     /// continue the database, if it does not.
-    func alignLog(_ directory: DataDirectory, _ walDirectory: String) throws {
-        let isCopy: Bool = SyncedEnd.isCopy(in: walDirectory)
-        guard isCopy || flags.forceNewCluster, let applied = directory.currentDatabase.flatMap(DatabaseChoice.appliedIndex) else { return }
-        let recovered: WALReader.Recovered = try readLog(walDirectory, directory, use: .trial)
+    func alignLog(_ directory: DataDirectory) throws {
+        let isCopy: Bool = SyncedEnd.isCopy(in: directory.log)
+        guard isCopy || forces, let applied = directory.currentDatabase.flatMap(DatabaseChoice.appliedIndex) else { return }
+        let recovered: WALReader.Recovered = try readLog(directory, use: .trial)
         let log: RecoveredLog = recovered.log
-        guard isCopy || SyncedEnd.read(in: walDirectory)?.isBeyond(log) == true else { return }
+        guard isCopy || SyncedEnd.read(in: directory.log)?.isBeyond(log) == true else { return }
         if isCopy {
             logger.warn(
                 "this data directory is a copy of a member that had not stopped, and may lack writes that were acknowledged during and after the copy",
                 ["last-index": .uint(max(applied, log.lastIndex).rawValue)])
         }
         let names: [SnapName] = try directory.snapshots.names()
-        if applied < log.snapshot.index, WALReader.lastIndex(walDirectory, after: names.last { $0.index <= applied }) == log.lastIndex {
+        if applied < log.snapshot.index, WALReader.lastIndex(directory.log, after: names.last { $0.index <= applied }) == log.lastIndex {
             try directory.snapshots.remove(names.filter { $0.index > applied })
         }
         guard applied > log.lastIndex else { return }

@@ -22,15 +22,15 @@ extension Bootstrap {
     }
 
     /// `etcdctl site rejoin` has saved this member's writes. It keeps its id, and begins without data like a new member.
-    func rejoin(_ memory: Sitepb.Memory, _ directory: DataDirectory, _ walDirectory: String, now: Instant) throws -> Bootstrapped {
+    func rejoin(_ memory: Sitepb.Memory, _ directory: DataDirectory) throws -> Bootstrapped {
         let kept: [String] = try directory.putAside(as: "shut-out-" + LogFormat.folderTime(seconds: memory.rejoinSeconds))
         logger.warn("this member rejoins its cluster without data. Its earlier data is kept until you remove it", ["kept": .strings(kept)])
         let log: FoundLog = FoundLog(
             memberID: MemberID(memory.memberID), clusterID: ClusterID(memory.clusterID), remotes: memory.members.map(MemberRecord.init))
         let wal: WALWriter = try WALWriter.create(
-            walDirectory, metadata: WALMetadata(memberID: log.memberID, clusterID: log.clusterID), unsafeNoSync: flags.unsafeNoFsync)
+            directory.log, metadata: WALMetadata(memberID: log.memberID, clusterID: log.clusterID), unsafeNoSync: flags.unsafeNoFsync)
         let engine: Engine = try openEngine(directory)
         try directory.write(memory.rejoined)
-        return try decidingOnBbolt(directory).assemble(directory, walDirectory, log, wal, engine, try storedOrigin(directory), now: now)
+        return try decidingOnBbolt(directory).assemble(directory, log, wal, engine, try storedOrigin(directory))
     }
 }

@@ -11,6 +11,7 @@ import MemberFlags
 import Membership
 import Replica
 import Service
+import Startup
 import StateMachine
 import Storage
 
@@ -25,76 +26,71 @@ package struct Bootstrapped {
     package let parts: ThreadParts
 }
 
-/// From a data directory to a replica: a new member writes its founding entries; an old one reads its log, its newest
-/// `.snap` file and its database, and refuses to start when these contradict each other (ARCHITECTURE §6).
-package struct Bootstrap<Peers: RemotePeers> {
-    var flags: EtcdConfiguration
-    let peers: Peers
+/// Takes the actions of `StartRule`, which lead from a data directory to a replica. A new member writes its founding entries. An old one reads its
+/// log, its newest `.snap` file and its database, and refuses to start when these contradict each other (ARCHITECTURE §6).
+package struct Bootstrap {
+    let start: MemberStart
+    let peers: HTTPRemotePeers
+    let probe: StartProbe
     var replicaConfiguration: ReplicaConfiguration
-    let logger: Logger
-    /// Without it, a forced start is questioned only after it has taken effect, and a founder does not wait for the others.
-    var probe: StartProbe?
-    var pod: PodLink?
-    /// `--force-new-cluster` takes effect on a copy of a member's data directory.
+    /// `--force-new-cluster` takes effect.
+    var forces: Bool = false
+    /// It takes effect on a copy of a member's data directory.
     var forcesCopy: Bool = false
+    /// `--keep-bbolt`, or what `decidingOnBbolt` has chosen without that flag.
+    var keepsBbolt: Bool = false
 
-    package init(
-        flags: EtcdConfiguration, peers: Peers, replicaConfiguration: ReplicaConfiguration, logger: Logger, probe: StartProbe? = nil,
-        pod: PodLink? = nil
-    ) {
-        self.flags = flags
-        self.peers = peers
-        self.replicaConfiguration = replicaConfiguration
-        self.logger = logger
-        self.probe = probe
-        self.pod = pod
+    var flags: EtcdConfiguration { start.flags }
+    var logger: Logger { start.logger }
+
+    package init(_ start: MemberStart, replicaConfiguration: ReplicaConfiguration, probe: StartProbe) throws {
+        (self.start, self.replicaConfiguration, self.probe, peers) = (start, replicaConfiguration, probe, try start.peers)
     }
 
-    package func run(now: Instant) throws(StartError) -> Bootstrapped {
-        var start = self
+    package func run() throws(StartError) -> Bootstrapped {
+        var bootstrap = self
         if let database = upstreamDatabase() {
             try refuseImportBesideOlderPeers(of: database)
-            start.replicaConfiguration.isFirstImport = true
+            bootstrap.replicaConfiguration.isFirstImport = true
         }
-        do throws(StartError) { return try start.open(now: now) } catch { throw RecoveryAdvice(flags: flags).completing(error) }
+        do { return try bootstrap.takeActions(in: open()) } catch { throw RecoveryAdvice(flags: flags).completing(StartError(error)) }
     }
 
-    private func open(now: Instant) throws(StartError) -> Bootstrapped {
-        var directory: DataDirectory
-        let besides = flags.log.outputs + [flags.auditLog ?? ""]
-        do throws(DataDirectoryError) { directory = try .open(flags.dataDirectory, log: flags.walDirectory, besides: besides) } catch {
-            throw StartError("\(error)")
+    private mutating func takeActions(in directory: DataDirectory) throws -> Bootstrapped {
+        let memory = try siteMemory(directory)
+        (start.facts.isLocked, start.facts.isRejoining) = (true, memory.rejoinSeconds != 0)
+        if !start.facts.isRejoining { try applyImageDefaultForBbolt(directory) }
+        while true {
+            switch try start.next() {
+            case .lock: preconditionFailure("the directory is locked")
+            case .putAside: try putWipedDatabaseAside(directory)
+            case .checkForce: start.facts.mayForce = try checkForce(memory, directory)
+            case .found(let cluster): return try decidingOnBbolt(directory).found(cluster, directory)
+            case .join(let place): return try decidingOnBbolt(directory).join(as: place, directory)
+            case .rejoin: return try rejoin(memory, directory)
+            case .resume:
+                try noteAbsenceOfFlag(memory, directory)
+                return try restart(directory)
+            case .force:
+                forces = true
+                return try restart(directory)
+            }
         }
+    }
+
+    private func open() throws -> DataDirectory {
+        var directory = try DataDirectory.open(flags.dataDirectory, log: flags.walDirectory, besides: flags.log.outputs + [flags.auditLog ?? ""])
         warnOfOpenPermissions(directory)
         if let name = directory.otherFile {
             logger.warn("the data directory holds other files and no member yet", ["data-dir": .string(directory.path), "file": .string(name)])
         }
         warnOfNetworkFileSystems(directory)
         warnOfUnusedVolumes(directory)
-        let walDirectory = flags.walDirectory ?? directory.log
-        do {
-            if try directory.hasRestoreInPlaceOfEarlierLog() {
-                logger.warn("the files of a restore have replaced this member's earlier log and database", ["data-dir": .string(directory.path)])
-                try directory.forgetEarlierLog()
-            }
-            let memory: Sitepb.Memory = try siteMemory(directory)
-            if memory.rejoinSeconds != 0 { return try rejoin(memory, directory, walDirectory, now: now) }
-            let hasLog: Bool = try WALReader.exists(walDirectory)
-            if !hasLog { try putAsideDatabaseIfWiped(directory) }
-            try applyImageDefaultForBbolt(directory, hasLog: hasLog)
-            if hasLog {
-                return try questioningForce(memory, directory, walDirectory).restart(directory, walDirectory, now: now)
-            }
-            return try decidingOnBbolt(directory).begin(directory, walDirectory, now: now)
-        } catch let error as StartError {
-            throw error
-        } catch let error as DiscoveryError {
-            var late = StartError(error.description)
-            late.peerURLs = error.founders.flatMap(\.peerURLs)
-            throw late
-        } catch {
-            throw StartError("\(error)")
+        if try directory.hasRestoreInPlaceOfEarlierLog() {
+            logger.warn("the files of a restore have replaced this member's earlier log and database", ["data-dir": .string(directory.path)])
+            try directory.forgetEarlierLog()
         }
+        return directory
     }
 
     /// The data may hold passwords and tokens of everything that uses the cluster. This is a warning only, since a volume's
@@ -133,172 +129,87 @@ package struct Bootstrap<Peers: RemotePeers> {
 
     // MARK: A new member
 
-    private func begin(_ directory: DataDirectory, _ walDirectory: String, now: Instant) throws -> Bootstrapped {
-        var directory: DataDirectory = directory
-        for name in ["lmdb", "db"] where try Files.kind("\(directory.snap)/\(name)") != nil {
-            throw StartError(
-                "there is a database \(directory.snap)/\(name), but no log in \(walDirectory): the log was lost or moved, and nothing was changed. "
-                    + "If you meant to wipe this member, remove that file too. "
-                    + "Check --wal-dir, or put the log back. Without it, etcdutl snapshot restore --skip-hash-check makes a new cluster of that "
-                    + "database. \(Advice.replaceMember)")
-        }
-        // Whoever forces a cluster has data, and has named the wrong directory: an empty cluster would take the place of theirs.
-        guard !flags.forceNewCluster else {
-            throw StartError(
-                "--force-new-cluster: --data-dir \(directory.path) holds no data to make a cluster of; check the path, or leave the flag out")
-        }
-        guard !flags.awaitsSetup else { throw StartError("\(directory.path) has lost its log while this member started") }
-        try directory.removeSiteMemory()
-        if case .cluster(let running) = flags.discovery { return try enter(running, directory, walDirectory, now: now) }
-        if flags.discovery != nil {
-            var known = self
-            let urls = flags.advertisePeerURLs.map(\.text)
-            let search = FounderSearch(
-                flags: flags, id: { Identity.member(peerURLs: urls, token: $0).hex }, objection: objectionToRecords, logger: logger)
-            known.flags = try search.run()
-            return try known.begin(directory, walDirectory, now: now)
-        }
-        if flags.initialClusterState == .existing { return try join(directory, walDirectory, now: now) }
-        do throws(UsageError) { try flags.checkBootstrap() } catch { throw StartError(error.message) }
-        let cluster = try InitialCluster(flags)
-        let wait: FoundersWait? = probe.map { FoundersWait(cluster: cluster, probe: $0, timeout: max(.seconds(2), flags.peerDialTimeout)) }
-        for reason in try refuseSecondBootstrap(of: cluster, by: wait?.answers() ?? presentAnswers(of: cluster)) {
-            logger.warn(
-                "an address of --initial-cluster belongs to another cluster; this member starts, and tries to reach it until it belongs to the "
-                    + "new one", ["reason": .string(reason)])
-        }
+    private func putWipedDatabaseAside(_ directory: DataDirectory) throws {
+        let aside = try Files.unusedName(directory.database + ".before-wipe")
+        try Files.rename(directory.database, to: aside)
+        try Files.syncDirectory(directory.snap)
+        logger.warn("this member was wiped, and starts without data. Its earlier database is kept until you remove it", ["kept": .string(aside)])
+        try applyImageDefaultForBbolt(directory)
+    }
+
+    private func found(_ cluster: InitialCluster, _ directory: DataDirectory) throws -> Bootstrapped {
+        var directory = directory
         let log = cluster.log
-        try directory.forgetEarlierLog()
-        let wal = try WALWriter.create(
-            walDirectory, metadata: WALMetadata(memberID: cluster.me.id, clusterID: cluster.id), entries: log.entries, state: log.state,
-            unsafeNoSync: flags.unsafeNoFsync)
-        logger.info(
-            "starting local member",
-            ["local-member-id": .string(cluster.me.id.hex), "cluster-id": .string(cluster.id.hex), "name": .string(flags.name)])
+        let wal = try beginLog(log, in: &directory, saying: "starting local member")
         let engine = try openEngine(directory)
-        return try assemble(directory, walDirectory, log, wal, engine, try newOrigin(of: Backend(engine), isRewound: false, directory), now: now)
-    }
-
-    /// A founder that answers for another cluster has seen other records, perhaps before all were there: two clusters would come to work.
-    func objectionToRecords(_ found: EtcdConfiguration) -> String? {
-        guard found.initialClusterState == .new else { return nil }
-        // What is refused is refused again, for good, when the search is over.
-        guard let cluster = try? InitialCluster(found) else { return nil }
-        return (try? refuseSecondBootstrap(of: cluster, by: presentAnswers(of: cluster)))?.first
-    }
-
-    /// Asks each of the other founders once.
-    private func presentAnswers(of cluster: InitialCluster) -> [FoundingCheck.Answer] {
-        cluster.otherURLs.compactMap { url in
-            guard case .success(let running) = RemoteCluster.ask(url, peers, .seconds(1)) else { return nil }
-            // A founder of the same cluster that has only just started does not know any member yet.
-            guard !running.members.isEmpty || running.id != cluster.id else { return nil }
-            return FoundingCheck.Answer(url: url, clusterID: running.id, members: running.members)
-        }
-    }
-
-    /// Runs before anything is written: a founder that lost its data has forgotten its votes and what it acknowledged.
-    /// Returns a text about each address that belongs to another cluster.
-    private func refuseSecondBootstrap(of cluster: InitialCluster, by answers: [FoundingCheck.Answer]) throws(StartError) -> [String] {
-        var others: [String] = []
-        for answer in answers {
-            switch FoundingCheck.judge(
-                me: cluster.me, cluster: cluster.id, dataDirectory: flags.dataDirectory, waitsForAddition: flags.joinsWhenAdded, answer)
-            {
-            case .sameFounding: break
-            case .otherCluster(let text): others.append(text)
-            case .refusal(let text): throw StartError(RemoteCluster.twin(at: cluster.me.peerURLs, peers) ?? text)
-            }
-        }
-        return others
+        return try assemble(directory, log, wal, engine, try newOrigin(of: Backend(engine), isRewound: false, directory))
     }
 
     /// A new member of a running cluster: its log is empty, all of it comes from the leader.
-    private func join(_ directory: DataDirectory, _ walDirectory: String, now: Instant) throws -> Bootstrapped {
-        do throws(UsageError) { try flags.checkJoin() } catch { throw StartError(error.message) }
-        let decision = JoinDecision(
-            flags: flags, peers: peers, comparison: .asking(limit: .seconds(30)), version: replicaConfiguration.version, logger: logger)
-        return try join(as: decision.place(in: InitialCluster(flags)), directory, walDirectory, now: now)
-    }
-
-    /// A member that nobody has announced.
-    private func enter(
-        _ running: EtcdConfiguration.RunningCluster, _ directory: DataDirectory, _ walDirectory: String, now: Instant
-    ) throws -> Bootstrapped {
-        var announcement = SelfAnnouncement(flags: flags, cluster: running, peers: peers, version: replicaConfiguration.version, logger: logger) {
-            urls throws(DiscoveryError) in try MembershipClient(urls, flags, running)
-        }
-        switch try announcement.run(in: pod) {
-        case .member(let place): return try join(as: place, directory, walDirectory, now: Clock.now)
-        case .founder(let founding):
-            var founder = self
-            founder.flags = founding
-            return try founder.begin(directory, walDirectory, now: Clock.now)
-        }
-    }
-
-    private func join(
-        as place: JoinDecision<Peers>.Place, _ directory: DataDirectory, _ walDirectory: String, now: Instant
-    ) throws -> Bootstrapped {
+    private func join(as place: JoinPlace, _ directory: DataDirectory) throws -> Bootstrapped {
         try inheritRollback(from: place.members, directory)
-        var directory: DataDirectory = directory
+        var directory = directory
+        let log = FoundLog(memberID: place.me.id, clusterID: place.clusterID, remotes: place.members)
+        let wal = try beginLog(log, in: &directory, saying: "joining cluster")
+        return try assemble(directory, log, wal, openEngine(directory), nil)
+    }
+
+    private func beginLog(_ log: FoundLog, in directory: inout DataDirectory, saying message: String) throws -> WALWriter {
+        try directory.removeSiteMemory()
         try directory.forgetEarlierLog()
         let wal = try WALWriter.create(
-            walDirectory, metadata: WALMetadata(memberID: place.me.id, clusterID: place.clusterID), unsafeNoSync: flags.unsafeNoFsync)
-        logger.info(
-            "joining cluster",
-            ["local-member-id": .string(place.me.id.hex), "cluster-id": .string(place.clusterID.hex), "name": .string(flags.name)])
-        let log = FoundLog(
-            memberID: place.me.id, clusterID: place.clusterID, remotes: place.members)
-        return try assemble(directory, walDirectory, log, wal, openEngine(directory), nil, now: now)
+            directory.log, metadata: WALMetadata(memberID: log.memberID, clusterID: log.clusterID), entries: log.entries, state: log.state,
+            unsafeNoSync: flags.unsafeNoFsync)
+        logger.info(message, ["local-member-id": .string(log.memberID.hex), "cluster-id": .string(log.clusterID.hex), "name": .string(flags.name)])
+        return wal
     }
 
     // MARK: An old member
 
-    private func restart(_ directory: DataDirectory, _ walDirectory: String, now: Instant) throws -> Bootstrapped {
-        guard Files.isWritable(walDirectory) else {
-            throw StartError("\(DataDirectoryError.notWritable(walDirectory))")
+    private func restart(_ directory: DataDirectory) throws -> Bootstrapped {
+        guard Files.isWritable(directory.log) else {
+            throw StartError("\(DataDirectoryError.notWritable(directory.log))")
         }
         if flags.discovery != nil, flags.settings?.text("discovery-srv").isEmpty == true {
-            logger.info("the discovery token is ignored, since this member has data", ["wal-dir": .string(walDirectory)])
+            logger.info("the discovery token is ignored, since this member has data", ["wal-dir": .string(directory.log)])
         }
         try refuseCopiedSnapshot(directory)
-        return try withCurrentDatabase(directory) { try $0.recover(directory, walDirectory, now: now) }
+        return try withCurrentDatabase(directory) { try $0.recover(directory) }
     }
 
-    private func recover(_ directory: DataDirectory, _ walDirectory: String, now: Instant) throws -> Bootstrapped {
+    private func recover(_ directory: DataDirectory) throws -> Bootstrapped {
         do {
             guard directory.hasDatabase else { throw LostDatabase(reason: "there is none") }
-            try alignLog(directory, walDirectory)
-            return try resume(directory, walDirectory, now: now)
+            try alignLog(directory)
+            return try resume(directory)
         } catch {
             guard let lost = LostDatabase(error) else { throw error }
-            return try replace(lost, directory, walDirectory, now: now)
+            return try replace(lost, directory)
         }
     }
 
-    func readLog(_ walDirectory: String, _ directory: DataDirectory, use: WALReader.Use = .append) throws(WALFileError) -> WALReader.Recovered {
+    func readLog(_ directory: DataDirectory, use: WALReader.Use = .append) throws(WALFileError) -> WALReader.Recovered {
         let logger = logger
-        let acceptsLoss: Bool = flags.forceNewCluster || SyncedEnd.isCopy(in: walDirectory)
-        return try WALReader.recover(walDirectory, snapshots: directory.snapshots, use: use, acceptsLoss: acceptsLoss) { notice in
+        let acceptsLoss: Bool = forces || SyncedEnd.isCopy(in: directory.log)
+        return try WALReader.recover(directory.log, snapshots: directory.snapshots, use: use, acceptsLoss: acceptsLoss) { notice in
             logger.warn("write-ahead log", ["notice": .string(notice)])
         }
     }
 
     /// Goes on from the log and the database.
-    func resume(_ directory: DataDirectory, _ walDirectory: String, now: Instant) throws -> Bootstrapped {
-        let recovered = try readLog(walDirectory, directory, use: .trial)
+    func resume(_ directory: DataDirectory) throws -> Bootstrapped {
+        let recovered = try readLog(directory, use: .trial)
         var found = FoundLog(recovered)
-        let (engine, checked) = try checkedDatabase(for: found, hasAllChanges: recovered.log.hasAllChanges, directory, walDirectory)
+        let (engine, checked) = try checkedDatabase(for: found, hasAllChanges: recovered.log.hasAllChanges, directory)
         try refuseLoneRestore(found, origin: checked, directory)
         var origin = checked
         try directory.snapshots.remove(recovered.unconfirmed)
         var wal = try WALWriter(recovered, unsafeNoSync: flags.unsafeNoFsync)
         let hasReceivedNothing: Bool = found.entries.isEmpty && found.base.index == .zero
-        if hasReceivedNothing, !flags.forceNewCluster { found.remotes = try listedMembers(of: found.clusterID) }
-        if flags.forceNewCluster {
+        if hasReceivedNothing, !forces { found.remotes = try listedMembers(of: found.clusterID) }
+        if forces {
             let database = try Backend(engine)
-            try found.checkCovers(databaseAt: database.appliedIndex, .init(database: directory.snap, log: walDirectory))
+            try found.checkCovers(databaseAt: database.appliedIndex, .init(database: directory.snap, log: directory.log))
             origin = try force(&found, &wal, database, after: origin, directory)
         }
         logger.info(
@@ -307,7 +218,7 @@ package struct Bootstrap<Peers: RemotePeers> {
                 "local-member-id": .string(found.memberID.hex), "cluster-id": .string(found.clusterID.hex),
                 "commit-index": .uint(found.state.commit.rawValue), "entries": .int(Int64(found.entries.count)),
             ])
-        return try assemble(directory, walDirectory, found, wal, engine, origin, now: now)
+        return try assemble(directory, found, wal, engine, origin)
     }
 
     /// Asks for the members again, because the log of a member that has only begun to join names none. Without them it would dial nobody, and
@@ -374,8 +285,8 @@ package struct Bootstrap<Peers: RemotePeers> {
     }
 
     func assemble(
-        _ directory: DataDirectory, _ walDirectory: String, _ found: FoundLog, _ wal: consuming WALWriter, _ engine: Engine,
-        _ origin: Origin?, now: Instant
+        _ directory: DataDirectory, _ found: FoundLog, _ wal: consuming WALWriter, _ engine: Engine,
+        _ origin: Origin?
     ) throws -> Bootstrapped {
         var configuration = replicaConfiguration
         configuration.origin = origin
@@ -388,8 +299,8 @@ package struct Bootstrap<Peers: RemotePeers> {
         try configureBbolt(&configuration, directory, engine)
         let recovered = try Replica.recover(
             configuration, from: found, engine: engine,
-            places: .init(database: directory.snap, log: walDirectory), wallMilliseconds: Clock.wallNanoseconds / 1_000_000,
-            random: RandomSource(seed: Entropy.number()), now: now)
+            places: .init(database: directory.snap, log: directory.log), wallMilliseconds: Clock.wallNanoseconds / 1_000_000,
+            random: RandomSource(seed: Entropy.number()), now: Clock.now)
         let bbolt: KeptBbolt? = try keepOrDropBbolt(directory, recovered.writer)
         do throws(FileError) {
             try wal.keepSyncedEnd()
@@ -402,7 +313,7 @@ package struct Bootstrap<Peers: RemotePeers> {
                 ["error": .error(error)])
         }
         let writer = recovered.writer
-        let parts: ThreadParts = ThreadParts(replica: recovered.takeReplica(), wal: wal, walDirectory: walDirectory, writer: writer)
+        let parts: ThreadParts = ThreadParts(replica: recovered.takeReplica(), wal: wal, walDirectory: directory.log, writer: writer)
         parts.bbolt = bbolt
         return Bootstrapped(directory: directory, memberID: found.memberID, clusterID: found.clusterID, origin: origin, parts: parts)
     }

@@ -2,7 +2,6 @@ import DataFiles
 import EtcdBase
 import EtcdSystem
 import Joining
-import MemberFlags
 import Service
 
 /// Lets a member come back that was removed and added again while it was stopped, as by a start script that has taken it for empty.
@@ -10,19 +9,14 @@ package struct Readdition {
     private let directory: DataDirectory
     private let memberID: MemberID
     private let clusterID: ClusterID
-    private let flags: EtcdConfiguration
-    private let peers: HTTPRemotePeers
+    private let start: MemberStart
 
-    package init(_ found: Bootstrapped, flags: EtcdConfiguration, peers: HTTPRemotePeers) {
-        directory = found.directory
-        memberID = found.memberID
-        clusterID = found.clusterID
-        self.flags = flags
-        self.peers = peers
+    package init(_ found: Bootstrapped, _ start: MemberStart) {
+        (directory, memberID, clusterID, self.start) = (found.directory, found.memberID, found.clusterID, start)
     }
 
     /// Whether the member's cluster has replaced it by a new member at its address, which has never started.
-    package var isAwaited: Bool { RemoteCluster.awaiting(flags, peers).map { $0.id == clusterID && $0[memberID] == nil } ?? false }
+    package var isAwaited: Bool { start.awaitingCluster.map { $0.id == clusterID && $0[memberID] == nil } ?? false }
 
     /// Requires that the member has stopped. Its next start then joins the cluster.
     package func putDataAside(_ logger: Logger) throws(StartError) {

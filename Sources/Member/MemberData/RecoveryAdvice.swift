@@ -45,7 +45,7 @@ package struct RecoveryAdvice {
 
     /// In a cluster of our Compose files, adds the command that replaces this member to a refusal that advises a replacement.
     package func addingComposeCommand(to refusal: String) -> String {
-        let phrases: [String] = [Advice.replaceMember, "--initial-cluster-state=existing, the --initial-cluster that was printed"]
+        let phrases: [String] = [Advice.replaceMember, Advice.startAsPrinted]
         let advisesReplacement: Bool = phrases.contains { Array(refusal.utf8).contains(Array($0.utf8)) }
         guard advisesReplacement, let admin = ComposeEnvironment()?.adminCommand else { return refusal }
         return "\(refusal). With Compose, one command replaces the member: \(admin) restore-member \(Self.word(flags.name))"

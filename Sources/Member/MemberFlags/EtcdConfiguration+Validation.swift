@@ -60,26 +60,20 @@ extension EtcdConfiguration {
     /// Checks for a member without data that founds a cluster: the initial cluster must contain it with the addresses that it
     /// advertises, and no address may occur twice. `comparison` resolves names where the texts differ.
     package func checkBootstrap(_ comparison: PeerURLComparison = .asking(limit: .seconds(30))) throws(UsageError) {
-        let own = try ownEntry
+        let own = try ownEntry(among: initialCluster)
         try checkAdvertisedMatches(own, comparison)
-        try checkDuplicates()
+        try checkDuplicates(among: initialCluster)
     }
 
-    /// Checks for a member without data that joins a cluster: the initial cluster must contain it, and no address may occur
-    /// twice.
-    package func checkJoin() throws(UsageError) {
-        _ = try ownEntry
-        try checkDuplicates()
+    /// Checks for a member without data that joins these members, or has discovered them: they must contain it, and no address may occur twice.
+    package func checkJoin(among members: [Member]) throws(UsageError) {
+        _ = try ownEntry(among: members)
+        try checkDuplicates(among: members)
     }
 
-    private var ownEntry: Member {
-        get throws(UsageError) {
-            guard let own = initialCluster.first(where: { $0.name == name }) else {
-                throw UsageError(
-                    "couldn't find local name \"\(name)\" in the initial cluster configuration; add it to --initial-cluster or change --name")
-            }
-            return own
-        }
+    private func ownEntry(among members: [Member]) throws(UsageError) -> Member {
+        if let own = members.first(where: { $0.name == name }) { return own }
+        throw UsageError("couldn't find local name \"\(name)\" in the initial cluster configuration; add it to --initial-cluster or change --name")
     }
 
     private func checkAdvertisedMatches(_ own: Member, _ comparison: PeerURLComparison) throws(UsageError) {
@@ -97,13 +91,13 @@ extension EtcdConfiguration {
             "--initial-advertise-peer-urls has \(unlisted.joined(separator: ",")) but missing from --initial-cluster=\(initialClusterText)")
     }
 
-    private func checkDuplicates() throws(UsageError) {
+    private func checkDuplicates(among members: [Member]) throws(UsageError) {
         var owners: [String: String] = [:]
-        for member in initialCluster {
+        for member in members {
             for url in member.peerURLs {
                 if let other = owners[url.text] {
                     throw UsageError(
-                        "initial cluster \(initialClusterText) has duplicate url: --initial-cluster: \(url.text) occurs twice, "
+                        "initial cluster \(Self.text(of: members)) has duplicate url: --initial-cluster: \(url.text) occurs twice, "
                             + "for \"\(other)\" and \"\(member.name)\"")
                 }
                 owners[url.text] = member.name
@@ -112,8 +106,10 @@ extension EtcdConfiguration {
     }
 
     /// The initial cluster in the format of the flag.
-    package var initialClusterText: String {
-        initialCluster.flatMap { member in member.peerURLs.map { "\(member.name)=\($0.text)" } }.joined(separator: ",")
+    package var initialClusterText: String { Self.text(of: initialCluster) }
+
+    package static func text(of members: [Member]) -> String {
+        members.flatMap { member in member.peerURLs.map { "\(member.name)=\($0.text)" } }.joined(separator: ",")
     }
 
     /// True if `host` has the form of an IP address: IPv4 with dots, or anything with colons. Binding reports other mistakes.

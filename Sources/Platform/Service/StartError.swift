@@ -6,4 +6,5 @@ package struct StartError: Error, CustomStringConvertible {
     /// Those of a cluster that a member has come too late for; none after any other error.
     package var peerURLs: [TransportURL] = []
     package init(_ description: String) { self.description = description }
+    package init(_ error: any Error) { self = error as? StartError ?? StartError("\(error)") }
 }

@@ -3,6 +3,7 @@ import EtcdBase
 import EtcdClientCore
 import EtcdSystem
 import Glibc
+import Joining
 import Member
 import MemberFlags
 import Service
@@ -45,7 +46,7 @@ enum TokenStore {
             }
             flags = made
         } catch { throw StartError(error.message) }
-        return try Member(flags, logger: logger) { () throws(UsageError) in flags }
+        return try Member(MemberStart(flags, logger: logger)) { () throws(UsageError) in flags }
     }
 
     static func client(of directory: String) -> ClientConfiguration {

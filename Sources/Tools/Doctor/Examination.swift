@@ -341,7 +341,7 @@ package final class Examination {
 
     private func failure(_ question: DoctorFacts.Question, at address: SurveyAddress) -> String {
         if address.otherCluster != nil { return "another cluster answers at \(address.endpoint)" }
-        if address.observations.waitsWithoutData { return "the member at \(address.endpoint) has no data, and its log says what it waits for" }
+        if let reason = address.waitReason { return reason }
         return address.observations.failures[question] ?? "no answer from \(address.endpoint)"
             + (address.channel.connectionError.map { ": " + $0 } ?? " in time")
     }

@@ -1,3 +1,4 @@
+import EtcdBase
 import EtcdSystem
 import MVCC
 import Membership

@@ -5,52 +5,6 @@ import Safeguards
 import Testing
 
 private let me = MemberRecord(id: MemberID(1), name: "a", peerURLs: ["http://a:2380"])
-private let cluster = ClusterID(7)
-
-private func answer(_ members: MemberRecord..., clusterID: ClusterID = cluster) -> FoundingCheck.Answer {
-    FoundingCheck.Answer(url: "http://b:2380", clusterID: clusterID, members: members)
-}
-
-/// etcd issue 12227: two of three members lost their data, were started with `new`, and founded the cluster again without its data.
-@Suite struct FoundingTests {
-    private func judge(_ answer: FoundingCheck.Answer) -> FoundingCheck.Finding {
-        FoundingCheck.judge(me: me, cluster: cluster, dataDirectory: "d", answer)
-    }
-
-    private func refusal(_ answer: FoundingCheck.Answer) -> String? {
-        if case .refusal(let text) = judge(answer) { text } else { nil }
-    }
-
-    private static let started = MemberRecord(id: me.id, name: "a", peerURLs: me.peerURLs, clientURLs: ["http://a:2379"])
-    private static let stranger = MemberRecord(id: MemberID(2), name: "a", peerURLs: me.peerURLs, clientURLs: ["http://a:2379"])
-
-    @Test func `a member may start if the other founders are new too`() {
-        #expect(judge(answer(me)) == .sameFounding)
-    }
-
-    @Test func `a member that has run before is refused`() throws {
-        let text = try #require(refusal(answer(Self.started)))
-        #expect(text.contains("has already been bootstrapped"))
-        #expect(text.contains("etcdctl member remove 1, then etcdctl member add a --peer-urls=http://a:2380"))
-    }
-
-    @Test func `a removed member is refused`() {
-        #expect(refusal(answer(Self.stranger))?.contains("was removed") == true)
-    }
-
-    /// A cluster is rebuilt in place, member by member: the first new founder exited, because the others still answered for the old one.
-    @Test func `an address that still belongs to another cluster is no reason to refuse`() {
-        guard case .otherCluster(let text) = judge(answer(Self.stranger, clusterID: ClusterID(8))) else {
-            Issue.record("not recognised as another cluster")
-            return
-        }
-        #expect(text.contains("http://b:2380 still belongs to cluster 8"))
-    }
-
-    @Test func `a member that lost its disk is refused also if the cluster has grown`() {
-        #expect(refusal(answer(Self.started, clusterID: ClusterID(8)))?.contains("has already been bootstrapped") == true)
-    }
-}
 
 @Suite struct IncarnationTests {
     @Test func `the first number of a member is accepted, and another one is refused with advice`() {

@@ -5,6 +5,7 @@ import MemberFlags
 import Membership
 import Replica
 import Service
+import Startup
 import StateMachine
 import Storage
 import Testing
@@ -87,6 +88,6 @@ import Testing
             "--name=a", "--initial-advertise-peer-urls=http://10.0.0.1:2380", "--initial-cluster=a=http://m1:2380,b=http://m2:2380")
         try flags.checkBootstrap(names(["m1": "10.0.0.1", "m2": "10.0.0.2"]))
         #expect(throws: UsageError.self) { try flags.checkBootstrap(names(["m1": "10.0.0.9"])) }
-        try flags.checkJoin()
+        try flags.checkJoin(among: flags.initialCluster)
     }
 }

@@ -2,6 +2,7 @@ import EtcdBase
 import EtcdSystem
 import Membership
 import Service
+import Startup
 import TestSupport
 import Testing
 
@@ -27,7 +28,7 @@ import Testing
     }
 
     private func decide(_ peers: ScriptedPeers, initialCluster: String = Self.flags, address: String = "10.0.0.3") throws -> (
-        place: JoinDecision<ScriptedPeers>.Place?, error: String
+        place: JoinPlace?, error: String
     ) {
         let flags = try configuration("--name=c", "--initial-cluster=\(initialCluster)", "--initial-cluster-state=existing")
         let decision = JoinDecision(

@@ -34,10 +34,10 @@ import Testing
     @Test func `any quota leaves room to map the database`() {
         var flags = EtcdConfiguration()
         flags.backendQuota = .max
-        #expect(Bootstrap<HTTPRemotePeers>.mapBytes(flags, addressSpace: nil) == 64 << 30 + 64 << 20)
-        #expect(Bootstrap<HTTPRemotePeers>.mapBytes(flags, addressSpace: 4 << 30) == 512 << 20)
+        #expect(Bootstrap.mapBytes(flags, addressSpace: nil) == 64 << 30 + 64 << 20)
+        #expect(Bootstrap.mapBytes(flags, addressSpace: 4 << 30) == 512 << 20)
         flags.backendQuota = 100 << 20
-        #expect(Bootstrap<HTTPRemotePeers>.mapBytes(flags, addressSpace: nil) == 264 << 20)
+        #expect(Bootstrap.mapBytes(flags, addressSpace: nil) == 264 << 20)
     }
 
     @Test func `a member without a quota shows a negative one, as etcd`() {

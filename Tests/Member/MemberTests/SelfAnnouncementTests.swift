@@ -3,6 +3,7 @@ import EtcdSystem
 import EtcdWire
 import MemberFlags
 import Membership
+import Startup
 import TestSupport
 import Testing
 
@@ -73,7 +74,8 @@ private final class ChangingPeers: RemotePeers {
         _ name: String, _ peers: ScriptedPeers, _ running: RunningMembers = RunningMembers([]), founding: String? = nil, ignoring earlier: String = ""
     ) throws -> Result<SelfAnnouncement<ScriptedPeers>.Outcome, SelfAnnouncement<ScriptedPeers>.Obstacle> {
         var announcement = try announcement(name, peers, running, founding: founding)
-        do throws(SelfAnnouncement<ScriptedPeers>.Obstacle) { return .success(try announcement.attempt(ignoring: earlier)) } catch {
+        announcement.earlierFoundingText = earlier
+        do throws(SelfAnnouncement<ScriptedPeers>.Obstacle) { return .success(try announcement.attempt()) } catch {
             return .failure(error)
         }
     }
@@ -123,7 +125,7 @@ private final class ChangingPeers: RemotePeers {
         var announcement = try announcement("etcd-1", peers, running)
         func obstacle() -> String {
             do throws(SelfAnnouncement<ChangingPeers>.Obstacle) {
-                _ = try announcement.attempt(ignoring: "")
+                _ = try announcement.attempt()
                 return ""
             } catch { return error.text }
         }
@@ -153,11 +155,12 @@ private final class ChangingPeers: RemotePeers {
         #expect(try obstacle("etcd-1", ScriptedPeers(), founding: file).contains("the member with the first address"))
         // After a power cut the others may only come later.
         #expect(try obstacle("etcd-0", ScriptedPeers(), founding: file, ignoring: "new\n").contains("write \"new again\" to \(file)"))
-        guard case .success(.founder(let flags)) = try attempt("etcd-0", ScriptedPeers(), founding: file) else {
+        guard case .success(.founder(let cluster)) = try attempt("etcd-0", ScriptedPeers(), founding: file) else {
             Issue.record("it founds nothing")
             return
         }
-        #expect(flags.initialClusterText == "etcd-0=http://etcd-0:2380" && flags.initialClusterToken.count == "etcd-cluster-".count + 16)
+        #expect(cluster.members == [cluster.me] && cluster.me.name == "etcd-0" && cluster.me.peerURLs == ["http://etcd-0:2380"])
+        #expect(cluster.me.id != Identity.member(peerURLs: cluster.me.peerURLs, token: "etcd-cluster"))
         // A cluster that answers is joined all the same.
         let running = RunningMembers([Self.second])
         _ = try attempt("etcd-0", answering(["etcd-1"], [Self.second]), running, founding: file)

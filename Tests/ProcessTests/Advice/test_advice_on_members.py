@@ -60,10 +60,11 @@ def test_a_founder_joins_the_cluster_that_it_has_met(first, apart):
         do.place_apart(member)
     member.spawn()
     message = do.said(member, "To join the other cluster instead")
-    do.said(member, "starting local member")
     member.stop()
     added = do.run(part(message, r"add it there with (.*?),") + f" {member.name} --peer-urls={member.peer_url}", first)
-    do.join_as_printed(member, message, added)
+    member.initial_cluster = part(added, r'ETCD_INITIAL_CLUSTER="(.*)"')
+    member.flags.append(part(message, r"--initial-cluster-state=\w+"))
+    member.start()
     do.check_serves(member)
 
 

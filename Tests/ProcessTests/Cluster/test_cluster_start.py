@@ -104,8 +104,7 @@ def test_a_stream_that_needs_a_leader_ends_without_one(clusters):
 
 @pytest.mark.parametrize("kinds", [("ours", "ours", "ours"), ("ours", "3.5.16", "ours")], ids=["ours", "mixed"])
 def test_a_cluster_is_rebuilt_in_place_member_by_member(clusters, kinds):
-    """A new token and empty disks, one member after the other. The first new member used to exit, because the addresses of the other
-    two still answered for the old cluster."""
+    """A new token and empty disks, one member after the other. The new members wait until no address answers for the old cluster."""
     cluster = clusters(*kinds)
     cluster.members[0].put(b"old", b"1")
     cluster.same_hash()
@@ -126,14 +125,13 @@ def test_a_cluster_is_rebuilt_in_place_member_by_member(clusters, kinds):
     until(lambda: third.get(b"old", serializable=True) == b"2", lambda: f"the put at {third}:\n{third.log_tail()}")
     assert first.running()
     rebuild(second)
-    for member in (first, second):
-        member.wait_ready()
-    cluster.leader(among=[first, second])
-    first.put(b"new", b"1")
-    assert third.get(b"old", serializable=True) == b"2"
+    until(lambda: f"{third.peer_url} still belongs" in first.log(), first.log_tail)
+    assert third.get(b"old", serializable=True) == b"2" and not (first.data / "member/wal").exists()
     rebuild(third)
-    third.wait_ready()
+    for member in cluster.members:
+        member.wait_ready()
     cluster.leader()
+    first.put(b"new", b"1")
     cluster.same_hash()
     for member in cluster.members:
         assert member.get(b"new") == b"1" and member.get(b"old") is None

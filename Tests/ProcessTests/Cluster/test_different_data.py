@@ -98,7 +98,7 @@ def test_empty_members_do_not_outvote_a_restored_one(clusters, days):
     restored.spawn()
     until(lambda: http(restored.endpoint + "/livez")[0] == 200, "the restored member runs")
     for member, other in (empty, empty[::-1]):
-        with answering_at(other.peer_url):
+        with answering_at(other.peer_url, like=member):
             member.spawn()
             assert member.wait_exit() == 1
         assert "Restore the same snapshot for this member too" in member.log_tail()

@@ -42,7 +42,7 @@ def test_a_watch_that_requires_a_leader_waits_for_the_first_election(clusters):
     cluster = clusters("ours", "ours", start=False, heartbeat=100, election=5000)
     first, second = cluster.members
     first.initial_cluster = second.initial_cluster = f"{first.name}={first.peer_url},{second.name}={second.peer_url}"
-    with answering_at(second.peer_url):
+    with answering_at(second.peer_url, like=first):
         first.spawn()
         until(lambda: "starting local member" in first.log() and first.metric("etcd_server_has_leader") == 0, first.log)
     with contextlib.closing(Stream(first, [("hasleader", "true")])) as stream:

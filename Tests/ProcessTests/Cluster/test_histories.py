@@ -337,7 +337,7 @@ def test_a_forced_member_yields_to_a_new_majority_that_has_taken_writes(three):
     for member in others:
         member.forget()
         member.spawn()
-    with answering_at(first.peer_url):
+    with answering_at(first.peer_url, like=others[0]):
         three.wait_health(others)
     others[0].put(b"own")
     first.flags.append(FORCE)

@@ -28,7 +28,7 @@ def test_the_highest_priority_leads_but_not_at_once_after_its_return_or_a_transf
     high.flags.append("--leader-priority=1000")
     for member in cluster.members:
         member.initial_cluster = ",".join(f"{one.name}={one.peer_url}" for one in cluster.members)
-    with answering_at(high.peer_url):
+    with answering_at(high.peer_url, like=low):
         low.spawn()
         middle.start()
         low.wait_ready()

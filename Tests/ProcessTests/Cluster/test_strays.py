@@ -42,7 +42,7 @@ def test_the_leader_of_the_earlier_cluster_comes_back_and_goes(three):
     for number in range(30):
         stray.put(b"k", b"%d" % number)
     stray.kill()
-    with answering_at(stray.peer_url):
+    with answering_at(stray.peer_url, like=others[0]):
         found_anew(three, others)
     stray.spawn()
     assert stray.wait_exit() == 1 and "left from the earlier one" in stray.log()

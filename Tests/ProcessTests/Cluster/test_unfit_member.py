@@ -235,11 +235,11 @@ def test_a_founder_that_starts_late_answers_nothing_from_its_empty_store(cluster
         member.initial_cluster = ",".join(f"{one.name}={one.peer_url}" for one in cluster.members)
     for member in early:
         member.spawn()
-    with answering_at(late.peer_url):
+    with answering_at(late.peer_url, like=early[0]):
         revision = until(lambda: early[0].put(b"k"), "a write").header.revision
     for member in early:
         member.kill()
-    with answering_at(*(member.peer_url for member in early)):
+    with answering_at(*(member.peer_url for member in early), like=late):
         late.spawn()
         until(lambda: late.answer("Status").details == "etcdserver: no leader", "a refusal")
     assert http(late.endpoint + "/livez")[0] == 200

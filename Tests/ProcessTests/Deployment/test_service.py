@@ -47,7 +47,7 @@ def test_a_member_without_a_leader_is_not_ready(stopped, manager):
     stopped.environment = {"NOTIFY_SOCKET": manager.getsockname(), "WATCHDOG_USEC": "1000"}
     other = f"http://127.0.0.1:{free_port()}"
     stopped.founding_flags = lambda: ["--initial-cluster", f"{stopped.name}={stopped.peer_url},other={other}"]
-    with answering_at(other):
+    with answering_at(other, like=stopped):
         stopped.spawn()
         until(lambda: "starting local member" in stopped.log(), stopped.log_tail)
     manager.settimeout(1)

@@ -190,7 +190,7 @@ def test_a_member_that_has_started_empty_is_neither_joined_nor_restored_from(mac
         member.kill()
         member.forget()
         member.data.mkdir()
-    with answering_at(m1.peer_url, m2.peer_url):
+    with answering_at(m1.peer_url, m2.peer_url, like=m3):
         m3.spawn()
         until(lambda: "starting local member" in m3.log().rpartition("starting etcd")[2], m3.log)
     wait_listed(m3)

@@ -139,6 +139,7 @@ package final class UnaryCall: GRPCClientCallHandler, TimerHandler {
     private func failed(_ status: GRPCStatus, on connection: GRPCClientConnection?) {
         response = nil
         hasAnswerBegun = false
+        if status.message.hasPrefix("etcdserver: " + Advice.waitsWithoutData) { channel.waitReason = status.message }
         let cannotServe: Bool = status.code == GRPCCode.unavailable || status.message == GRPCError.notSupportedForLearner.text
         if !avoided.isEmpty, cannotServe, let connection, !avoided.contains(where: { $0 === connection }) {
             avoided.append(connection)

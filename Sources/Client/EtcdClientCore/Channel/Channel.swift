@@ -22,6 +22,8 @@ package final class Channel: GRPCClientCallQueue, TimerHandler {
     private var lastHead: (head: GRPCRequestHead, method: GRPCMethod, tokenNumber: Int, needsLeader: Bool)?
     /// Is called for each failed attempt of a unary call, with its number and status.
     package var onAttemptFailed: ((Int, GRPCStatus) -> Void)?
+    /// The last answer of a member that has no data and has not started, which says what it waits for.
+    package internal(set) var waitReason: String?
     /// Is called when a connection changes, with words for people.
     package var onConnection: ((Endpoint, String) -> Void)?
     /// Is called when a member takes calls, before any goes to it.

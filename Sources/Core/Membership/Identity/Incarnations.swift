@@ -46,7 +46,7 @@ package struct Incarnations: Sendable, Equatable {
         let member = member ?? MemberRecord(id: id, name: "", peerURLs: [])
         return .replaced(
             "member \(id.hex) (\"\(member.name)\") has come back with another data directory: what it has acknowledged is lost, and it could make "
-                + "others lose it. It is refused. " + FoundingCheck.replacing(member, isRemoved: false)
+                + "others lose it. It is refused. " + member.replacementAdvice(isRemoved: false)
                 + ". If the whole cluster is to be restored from a snapshot instead, stop all of its members first")
     }
 

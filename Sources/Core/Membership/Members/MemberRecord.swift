@@ -32,4 +32,12 @@ package struct MemberRecord: Equatable, Sendable {
 
     /// For messages.
     package var label: String { name.isEmpty ? id.hex : name }
+
+    /// How this member comes back without its data.
+    package func replacementAdvice(isRemoved: Bool) -> String {
+        (isRemoved ? "To come back as a new member: " : "If it is lost, replace the member: etcdctl member remove \(id.hex), then ")
+            + "etcdctl member add \(name.isEmpty ? "NAME" : name) --peer-urls=\(peerURLs.joined(separator: ",")), then \(Advice.startAsPrinted). "
+            + "Do so only if the member does not run elsewhere, and keep whatever is left of its data"
+            + (isRemoved ? "" : ". If most members have lost their data, see \"A majority is lost\" in the recovery guide")
+    }
 }

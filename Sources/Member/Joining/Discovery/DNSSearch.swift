@@ -11,9 +11,8 @@ struct DNSSearch {
     let flags: EtcdConfiguration
     let domain: String
     let suffix: String
-    /// Why these members cannot found a cluster yet.
-    let objection: ([EtcdConfiguration.Member]) -> String?
     let logger: Logger
+    let report: (String) -> Void
 
     /// Between two lookups. Both have to find the same records: a member that has founded a cluster with fewer of them answers by then.
     private static let settlingTime = Interval.seconds(2)
@@ -21,8 +20,6 @@ struct DNSSearch {
     func run() throws(DiscoveryError) -> [EtcdConfiguration.Member] {
         let loop: EventLoop
         do throws(SystemError) { loop = try EventLoop() } catch { throw DiscoveryError("\(error)") }
-        let signals = try FounderSearch.endOnSignal(loop, logger)
-        defer { signals.cancel() }
         var pause = Self.settlingTime
         var earlier: Set<String> = []
         while true {
@@ -38,10 +35,10 @@ struct DNSSearch {
                     loop.pause(Self.settlingTime)
                     continue
                 }
-                if let text = objection(members) { throw FoundersInDNS.Problem(text: text) }
                 logger.info("got bootstrap from DNS for etcd-server", ["records": .string(records.seen)])
                 return members
             } catch {
+                report(error.text)
                 let strangers = places.filter { place in !own.contains { $0.isSame(place) } }
                 logger.warn(
                     "the members are not found through DNS yet; trying again",

@@ -7,9 +7,8 @@ import EtcdSystem
 final class KeysRegistry: FounderRegistry {
     let place: String
     private let client: KeysClient
-    private let signals: Signals
 
-    init(_ url: String, proxy: WebAddress?, logger: Logger) throws(DiscoveryError) {
+    init(_ url: String, proxy: WebAddress?) throws(DiscoveryError) {
         do {
             let address = try WebAddress(url, allowsSockets: true)
             let dialer = try ClientSecurity().makeDialer(application: nil)
@@ -17,7 +16,6 @@ final class KeysRegistry: FounderRegistry {
         } catch { throw DiscoveryError("--discovery \(url): \(error)") }
         client.countsLookups = false
         place = url
-        signals = try FounderSearch.endOnSignal(client.loop, logger)
     }
 
     private var requestTimeout = GrowingLimit(.seconds(10))
@@ -65,7 +63,7 @@ final class KeysRegistry: FounderRegistry {
     }
 
     func pause(_ interval: Interval) { client.loop.pause(interval) }
-    func close() { signals.cancel() }
+    func close() {}
 
     private func ask(_ request: KeysCall, within limit: Interval? = nil) throws(KeysError) -> KeysAnswer {
         client.deadline = Clock.now + (limit ?? requestTimeout.value(now: Clock.now))

@@ -9,9 +9,8 @@ struct StoreRegistry: FounderRegistry {
     let place: String
     private let prefix: String
     private let client: BlockingClient
-    private let signals: Signals
 
-    init(_ settings: EtcdConfiguration.Registry, logger: Logger) throws(DiscoveryError) {
+    init(_ settings: EtcdConfiguration.Registry) throws(DiscoveryError) {
         var configuration = ClientConfiguration(endpoints: settings.endpoints.map { Endpoint($0) })
         configuration.dialTimeout = settings.dialTimeout.seconds
         configuration.keepaliveTime = settings.keepaliveTime.seconds
@@ -26,13 +25,9 @@ struct StoreRegistry: FounderRegistry {
         client.timeout = (settings.dialTimeout + settings.requestTimeout).seconds
         place = "token \(settings.token) at \(settings.endpoints.joined(separator: ","))"
         prefix = "/_etcd/registry/" + settings.token.split(separator: "/").joined(separator: "/")
-        signals = try FounderSearch.endOnSignal(client.loop, logger)
     }
 
-    func close() {
-        signals.cancel()
-        client.close()
-    }
+    func close() { client.close() }
 
     private var sizeKey: String { prefix + "/_config/size" }
     private var members: RawKeyRange { .prefix(Array((prefix + "/members/").utf8)) }

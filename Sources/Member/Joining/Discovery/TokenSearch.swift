@@ -15,6 +15,7 @@ struct TokenSearch<Registry: FounderRegistry> {
     let id: String
     let registry: Registry
     let logger: Logger
+    var report: (String) -> Void = { _ in }
 
     func run() throws(DiscoveryError) -> [EtcdConfiguration.Member] {
         let urls = flags.advertisePeerURLs.map(\.text).ordered()
@@ -50,6 +51,7 @@ struct TokenSearch<Registry: FounderRegistry> {
                 case .final(let text): throw DiscoveryError(text)
                 case .full(let text, let founders): throw DiscoveryError(text, founders: founders)
                 }
+                report("the discovery service does not answer")
                 logger.warn(
                     "retry connecting to discovery service",
                     ["place": .string(registry.place), "reason": .string(reason), "backoff": .string(pause.text)])
@@ -73,6 +75,7 @@ struct TokenSearch<Registry: FounderRegistry> {
         }
         guard members[position].name == flags.name else { throw .final(isAnother(founders[position], me)) }
         guard founders.count == list.size else {
+            report("\(founders.count) of \(list.size) members have registered")
             if founders != shown {
                 logger.info(
                     "found peers from discovery server; waiting for more",

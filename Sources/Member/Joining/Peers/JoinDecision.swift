@@ -3,6 +3,7 @@ import EtcdSystem
 import MemberFlags
 import Membership
 import Service
+import Startup
 
 /// How a member without data finds its place in a running cluster (`--initial-cluster-state existing`; formats.md §9, §10).
 ///
@@ -19,14 +20,7 @@ package struct JoinDecision<Peers: RemotePeers> {
         (self.flags, self.peers, self.comparison, self.version, self.logger) = (flags, peers, comparison, version, logger)
     }
 
-    package struct Place: Equatable {
-        package var me: MemberRecord
-        package var clusterID: ClusterID
-        /// All members as the running cluster lists them; used until the log has arrived.
-        package var members: [MemberRecord]
-    }
-
-    package func place(in local: InitialCluster) throws(StartError) -> Place {
+    package func place(in local: InitialCluster) throws(StartError) -> JoinPlace {
         let cluster: RemoteCluster
         do throws(StartError) {
             cluster = try RemoteCluster.fetch(
@@ -39,7 +33,7 @@ package struct JoinDecision<Peers: RemotePeers> {
             throw StartError("member \(me.id.hex) (\"\(me.name)\") has already been bootstrapped: \(twin)")
         }
         try check(cluster, besides: me.id)
-        return Place(me: me, clusterID: cluster.id, members: cluster.members)
+        return JoinPlace(me: me, clusterID: cluster.id, members: cluster.members)
     }
 
     /// If another member has this member's name, the list has that member's address under the same name.

@@ -37,14 +37,6 @@ package struct RemoteCluster: Equatable {
         throw StartError("could not retrieve cluster information from the given URLs" + explanation(failures))
     }
 
-    /// The cluster that these flags join, if it lists a member at their address that has never started.
-    package static func awaiting(_ flags: EtcdConfiguration, _ peers: some RemotePeers) -> RemoteCluster? {
-        guard flags.initialClusterState == .existing, let listed = try? InitialCluster(flags),
-            let cluster = try? fetch(from: listed.otherURLs, through: peers, timeout: flags.peerDialTimeout, logger: nil)
-        else { return nil }
-        return cluster.members.contains { !$0.isStarted && !Set($0.peerURLs).isDisjoint(with: listed.me.peerURLs) } ? cluster : nil
-    }
-
     /// What the layer that failed has said for each address, to be appended to a sentence.
     static func explanation(_ failures: [String]) -> String { failures.isEmpty ? "" : " (\(failures.joined(separator: "; ")))" }
 

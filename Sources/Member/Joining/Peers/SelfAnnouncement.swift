@@ -4,6 +4,7 @@ import Histories
 import MemberFlags
 import Membership
 import Service
+import Startup
 
 /// How a member without data joins a cluster in which nobody has announced it (`--join`): it asks the members to add it, as a learner.
 /// So a pod of Kubernetes that is new, or has lost its volume, needs no operator.
@@ -27,6 +28,8 @@ package struct SelfAnnouncement<Peers: RemotePeers> {
     let logger: Logger
     /// Another member has answered at the address of this one. So it has its data, also when it does not answer for a while: it may be restarted.
     var hasTwin = false
+    /// What the founding file has said since before this member started.
+    var earlierFoundingText: String
     /// Opens connections to the members at these client URLs.
     var connect: ([String]) throws(DiscoveryError) -> any MembershipCalls
 
@@ -35,12 +38,12 @@ package struct SelfAnnouncement<Peers: RemotePeers> {
         connect: @escaping ([String]) throws(DiscoveryError) -> any MembershipCalls
     ) {
         (self.flags, self.cluster, self.peers, self.version, self.logger, self.connect) = (flags, cluster, peers, version, logger, connect)
+        earlierFoundingText = cluster.foundingText
     }
 
     package enum Outcome {
-        case member(JoinDecision<Peers>.Place)
-        /// The settings with which this member founds the cluster.
-        case founder(EtcdConfiguration)
+        case member(JoinPlace)
+        case founder(InitialCluster)
     }
 
     /// Why this attempt has failed. A later one may succeed.
@@ -49,34 +52,10 @@ package struct SelfAnnouncement<Peers: RemotePeers> {
         init(_ text: String) { self.text = text }
     }
 
-    /// Returns when this member may start, however long that takes.
-    package mutating func run(in pod: PodLink? = nil) throws -> Outcome {
-        let loop = try EventLoop()
-        let signals = try FounderSearch.endOnSignal(loop, logger)
-        defer { signals.cancel() }
-        var reported: (reason: String, at: Instant)?
-        let earlier = cluster.foundingText
-        while true {
-            do throws(Obstacle) { return try attempt(ignoring: earlier) } catch {
-                pod?.note(obstacle: error.text)
-                if error.text != reported?.reason || reported.map({ $0.at + Self.reportInterval <= Clock.now }) ?? true {
-                    reported = (error.text, Clock.now)
-                    logger.warn(
-                        "this member does not belong to a cluster yet; retrying every second",
-                        ["reason": .string(error.text), "join": .strings(cluster.peerURLs.map(\.text))])
-                }
-            }
-            loop.pause(.seconds(1))
-        }
-    }
-
-    private static var reportInterval: Interval { .seconds(10) }
-
-    /// `earlier`: what the founding file has said since before this member started.
-    mutating func attempt(ignoring earlier: String) throws(Obstacle) -> Outcome {
+    mutating func attempt() throws(Obstacle) -> Outcome {
         try refuseTwin()
         var failures: [String] = []
-        guard let running = try findCluster(&failures) else { return .founder(try founding(ignoring: earlier, failures)) }
+        guard let running = try findCluster(&failures) else { return .founder(try founding(failures)) }
         let urls = running.members.filter { !$0.isLearner && !hasOwnAddress($0) }.flatMap(\.clientURLs)
         guard !urls.isEmpty else { throw Obstacle("no member of cluster \(running.id.hex) has announced an address for clients yet") }
         do {
@@ -118,7 +97,7 @@ package struct SelfAnnouncement<Peers: RemotePeers> {
     private var otherURLs: [String] { cluster.peerURLs.map(\.text).filter { !ownURLs.contains($0) } }
     private var ownURLs: [String] { flags.advertisePeerURLs.map(\.text) }
 
-    private func founding(ignoring earlier: String, _ failures: [String]) throws(Obstacle) -> EtcdConfiguration {
+    private func founding(_ failures: [String]) throws(Obstacle) -> InitialCluster {
         let advice = "no member answers\(RemoteCluster.explanation(failures)). If there has never been a cluster, "
         guard let file = cluster.foundingFile else { throw Obstacle(advice + "found one with a member that is started without --join") }
         guard let first = cluster.peerURLs.first, ownURLs.contains(first.text) else {
@@ -126,17 +105,17 @@ package struct SelfAnnouncement<Peers: RemotePeers> {
         }
         let text = cluster.foundingText
         guard text.split(whereSeparator: \.isWhitespace).first == "new" else { throw Obstacle(advice + "write the word new to \(file)") }
-        guard text != earlier else {
+        guard text != earlierFoundingText else {
             throw Obstacle(
                 advice
                     + "write \"new again\" to \(file): the word new has been there since before this member started, and may have been left there by "
                     + "mistake")
         }
         // Members that still have data of an earlier cluster with these addresses must not take this one for theirs.
-        let founding: EtcdConfiguration = flags.foundingAlone(token: flags.initialClusterToken + "-" + Incarnations.hex16(Entropy.number()))
-        logger.info(
-            "bootstrapping a cluster, as requested in the founding file", ["file": .string(file), "token": .string(founding.initialClusterToken)])
-        return founding
+        let token = flags.initialClusterToken + "-" + Incarnations.hex16(Entropy.number())
+        logger.info("bootstrapping a cluster, as requested in the founding file", ["file": .string(file), "token": .string(token)])
+        let me = MemberRecord(id: Identity.member(peerURLs: ownURLs.ordered(), token: token), name: flags.name, peerURLs: ownURLs.ordered())
+        return InitialCluster([me], me: me)
     }
 
     /// Another process that serves this member's address is a member which has its data. This member does not listen there yet.
@@ -151,7 +130,7 @@ package struct SelfAnnouncement<Peers: RemotePeers> {
 
     // MARK: Changes of the members
 
-    private func enter(_ id: ClusterID, _ calls: any MembershipCalls) throws -> JoinDecision<Peers>.Place {
+    private func enter(_ id: ClusterID, _ calls: any MembershipCalls) throws -> JoinPlace {
         var running = RemoteCluster(try calls.list())
         guard running.id == id else {
             throw StartError("the members' addresses for clients lead to another cluster, \(running.id.hex), not \(id.hex)")

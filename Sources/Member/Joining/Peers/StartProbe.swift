@@ -12,18 +12,13 @@ import Replica
 /// Meets the peers of a member that has not started yet. It takes no part in Raft, and writes no file. The starting thread.
 package struct StartProbe {
     let listeners: [Listener]
-    /// For clients and scrapers.
-    let clientListeners: [Listener]
     let dialer: Dialer
     let limits: PeerLimits
-    let logger: Logger
 
-    package init(listeners: [Listener], clientListeners: [Listener], dialer: Dialer, limits: PeerLimits, logger: Logger) {
+    package init(listeners: [Listener], dialer: Dialer, limits: PeerLimits) {
         self.listeners = listeners
-        self.clientListeners = clientListeners
         self.dialer = dialer
         self.limits = limits
-        self.logger = logger
     }
 
     /// Answers dials, and dials the members of `list`, until `isOver`. That gets what was met since its last call.
@@ -32,8 +27,6 @@ package struct StartProbe {
         until isOver: ([Encounter], Instant) -> Bool
     ) throws {
         let loop = try EventLoop()
-        let signals: Signals = try FounderSearch.endOnSignal(loop, logger)
-        defer { signals.cancel() }
         // Programs that read the log take the transport's lines for those of a member that runs.
         let quiet = Logger(level: .error)
         let witness = Witness(members, KnownDirectories(directory.member, logger: quiet))

@@ -18,6 +18,7 @@ package final class PodLink: Sendable {
         var admitted: EtcdConfiguration?
         var control: Mailbox<MemberControl>?
         var objection: String? = "the member starts"
+        var waitReason: String?
         var isAgentRunning: Bool = true
         var revision: Int64 = 0
         var storedTLS: PeerTLS?
@@ -29,7 +30,6 @@ package final class PodLink: Sendable {
     private let cluster: EtcdConfiguration.RunningCluster
     private let settings: PodSettings
     private let logger: Logger
-    package let livenessServer: LivenessServer?
     private let state: Mutex<State> = Mutex(State())
 
     /// Nil if the member runs by its flags alone.
@@ -47,22 +47,17 @@ package final class PodLink: Sendable {
         self.cluster = cluster
         self.settings = settings
         self.logger = logger
-        livenessServer = try LivenessServer.startAfterRestart(flags, logger: logger)
     }
 
-    /// Starts the agent, and returns the settings with which it lets the member start.
-    package func awaitAdmission() throws(StartError) -> EtcdConfiguration {
-        do {
-            let loop = try EventLoop()
-            let signals: Signals = try FounderSearch.endOnSignal(loop, logger)
-            defer { signals.cancel() }
-            try Thread.start(name: "pod") { [self] in runAgent() }.detach()
-            while true {
-                if let admitted = state.withLock({ $0.admitted }) { return admitted }
-                guard isAgentRunning else { return flags }
-                loop.pause(.milliseconds(100))
-            }
-        } catch { throw StartError("\(error)") }
+    /// Starts the agent, and returns the settings with which it lets the member start. Until then, `show` gets what the pod waits for.
+    func awaitAdmission(_ show: (String) throws -> Void) throws -> EtcdConfiguration {
+        try Thread.start(name: "pod") { [self] in runAgent() }.detach()
+        let waker = Waker()
+        while isAgentRunning, state.withLock({ $0.admitted }) == nil {
+            try show(state.withLock { $0.waitReason } ?? "it has not read its StatefulSet yet")
+            waker.park(until: Clock.now + .milliseconds(100))
+        }
+        return state.withLock { $0.admitted } ?? flags
     }
 
     private func runAgent() {
@@ -195,5 +190,6 @@ extension PodLink: PodMember {
         return try client.logInAsRoot(password, newPassword: newPassword)
     }
 
+    package func setWaitReason(_ reason: String?) { state.withLock { $0.waitReason = reason } }
     package func setObjectionToReadiness(_ objection: String?) { state.withLock { $0.objection = objection } }
 }

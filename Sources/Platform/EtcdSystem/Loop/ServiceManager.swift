@@ -6,6 +6,8 @@ package final class ServiceManager: Sendable {
         case ready
         /// Started, but without a quorum.
         case awaitsOthers
+        /// The program has restarted itself, and is alive but not ready, for this reason.
+        case starting(String)
         case reloading
         case stopping
         /// To be told more often than every `signOfLifeInterval`.
@@ -32,6 +34,7 @@ package final class ServiceManager: Sendable {
             switch news {
             case .ready: "READY=1\nSTATUS=serving clients"
             case .awaitsOthers: "READY=1\nSTATUS=waiting for the other machines to join"
+            case .starting(let reason): "WATCHDOG=1\nSTATUS=\(reason.filter { !$0.isNewline }.prefix(500))"
             case .reloading: "RELOADING=1\nMONOTONIC_USEC=\(Clock.now.nanoseconds / 1000)\nSTATUS=reading the settings again"
             case .stopping: "STOPPING=1\nSTATUS=letting running calls finish"
             case .alive: "WATCHDOG=1"

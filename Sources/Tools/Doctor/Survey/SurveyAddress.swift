@@ -42,6 +42,9 @@ package final class SurveyAddress {
 
     var channels: [Channel] { anonymous === channel ? [channel] : [anonymous, channel] }
 
+    /// Nil unless a member that has not started has said here what it waits for.
+    package var waitReason: String? { channels.compactMap(\.waitReason).first.map { "\(endpoint) answers: \($0)" } }
+
     package func isAdvertised(by member: Etcdserverpb.Member) -> Bool { member.clientURLs.contains { Endpoint($0).place == endpoint.place } }
 
     /// Whether a call is open that is worth waiting for. A call would wait for the next attempt to connect; a survey does not.

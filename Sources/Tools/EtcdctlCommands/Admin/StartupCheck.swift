@@ -57,18 +57,16 @@ struct StartupCheck {
     /// Returns the members that keep the cluster from starting. The list is empty if the cluster has started.
     private func awaitStart() throws(ExitError) -> [EtcdConfiguration.Member] {
         let client: BlockingClient = try admin.command.client()
-        var isBootstrapping: Bool = false
-        client.channel.onAttemptFailed = { _, status in
-            if Array(status.message.utf8).contains(Array("waits for the other initial members".utf8)) { isBootstrapping = true }
-        }
+        client.channel.onAttemptFailed = nil
         client.timeout = 0.5
         defer { client.close() }
         let limit: Instant = Clock.now + Self.timeout
         let context = HTTP1ClientContext(client.loop, dialer: try admin.command.httpDialer(client), proxies: .direct)
-        let probes: [UptimeProbe] = admin.founders.map { UptimeProbe(url(of: $0, client.configuration), context: context) }
-        defer { for probe in probes { probe.close() } }
+        let probes: [[UptimeProbe]] = admin.founders.map { urls(of: $0, client.configuration).map { UptimeProbe($0, context: context) } }
+        defer { for probe in probes.joined() { probe.close() } }
         while !isServing(client) {
-            let failing: [EtcdConfiguration.Member] = zip(admin.founders, probes).filter { $1.uptime < Self.runTimeMin }.map(\.0)
+            let failing: [EtcdConfiguration.Member] = zip(admin.founders, probes).filter { $1.allSatisfy { $0.uptime < Self.runTimeMin } }.map(\.0)
+            let isBootstrapping: Bool = client.channel.waitReason != nil
             if isBootstrapping ? failing.isEmpty : 2 * failing.count < admin.founders.count { break }
             if limit <= Clock.now { return failing }
             client.loop.pause(.milliseconds(100))
@@ -84,9 +82,14 @@ struct StartupCheck {
     }
 
     /// The endpoint on the member's host. Its peer URL is the second choice, because a member listens there only after it has read its data.
-    private func url(of member: EtcdConfiguration.Member, _ configuration: ClientConfiguration) -> TransportURL {
+    /// During discovery, only its metrics port is open.
+    private func urls(of member: EtcdConfiguration.Member, _ configuration: ClientConfiguration) -> [TransportURL] {
         let own: [Endpoint] = configuration.endpoints.filter { member.peerURLs.map(\.host).contains($0.host) }
-        return (own.count == 1 ? configuration.url(of: own[0]) : nil) ?? member.peerURLs[0]
+        let metrics: [TransportURL] = (try? TransportURL.list(Variables(ProcessEnvironment.all)["ETCD_LISTEN_METRICS_URLS"] ?? "")) ?? []
+        return [(own.count == 1 ? configuration.url(of: own[0]) : nil) ?? member.peerURLs[0]]
+            + metrics.filter { $0.host == "0.0.0.0" }.compactMap {
+                try? TransportURL("\($0.scheme.rawValue)://\(member.peerURLs[0].host):\($0.port)")
+            }
     }
 
     private func report(_ failing: [EtcdConfiguration.Member]) -> String {

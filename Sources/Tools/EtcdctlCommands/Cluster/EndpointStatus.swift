@@ -1,4 +1,5 @@
 import CommandLine
+import Doctor
 import EtcdBase
 import EtcdClientCore
 import EtcdWire
@@ -23,7 +24,8 @@ enum EndpointStatus {
                     rows.append(Row(endpoint: endpoint.text, status: try client.status(of: endpoint).message))
                 } catch {
                     failed = true
-                    Terminal.error("Failed to get the status of endpoint \(endpoint) (\(error))\n")
+                    let reason: String = client.channel(to: endpoint).waitReason ?? client.channel.waitReason ?? error.description
+                    Terminal.error("Failed to get the status of endpoint \(endpoint) (\(DoctorReport.printable(reason)))\n")
                 }
             }
             try print(rows, context.output)

@@ -89,7 +89,7 @@ final class HealthQuestions {
         let endpoint: Endpoint = address.endpoint
         if let error = address.channel.connectionError { return "no answer from \(endpoint) (\(error))" }
         if let fencing = fencing(address) { return "\(endpoint) answers: \(fencing)" }
-        if let advice = address.proxyAdvice { return advice }
+        if let advice = address.proxyAdvice ?? address.waitReason { return advice }
         if address.refusesAsLearner, !hasList { return "\(endpoint) is a learner, so give a voter's address" }
         if let header = address.header, hasList {
             if header.clusterID != survey.answers.clusterID { return "another cluster answers at \(endpoint)" }
@@ -109,6 +109,7 @@ final class HealthQuestions {
         if let error = errors.first(where: { $0.isRefusedLogin || denials.contains(where: $0.message.hasSuffix) }) { return error.exit }
         // Nothing but the login uses the client's own channel.
         guard client.channel.hasMember, client.channel.login.token == nil else { return nil }
-        return ExitError(ExitError.Status.error, "cannot sign in within \(patience.text): a login needs a quorum, so the cluster may have none")
+        let cause: String = client.channel.waitReason ?? "a login needs a quorum, so the cluster may have none"
+        return ExitError(ExitError.Status.error, "cannot sign in within \(patience.text): \(cause)")
     }
 }

@@ -92,7 +92,8 @@ package final class Member {
         let peerListeners = try openListeners(
             flags.listenPeerURLs, security.peers, "peer traffic", flag: "listen-peer-urls", listensAtOnce: false)
         let isOpen = !start.keepsClientPortsClosed
-        let listeners = try openListeners(flags.listenClientURLs, security.clients, "client requests", flag: "listen-client-urls", listensAtOnce: isOpen)
+        let listeners = try openListeners(
+            flags.listenClientURLs, security.clients, "client requests", flag: "listen-client-urls", listensAtOnce: isOpen)
         let httpListeners = try openListeners(
             flags.listenClientHTTPURLs, security.clients, "HTTP requests", flag: "listen-client-http-urls", listensAtOnce: isOpen)
         let metricsListeners = try openListeners(flags.listenMetricsURLs, security.clients, "metrics", flag: "listen-metrics-urls")
@@ -109,6 +110,7 @@ package final class Member {
         if pod == nil { readdition = Readdition(found, start) }
         metrics.register(found.memberID, quotaBytes: configuration.quotaBytes, features: flags.featureGates)
         security.register(in: metrics.registry)
+        KeptDataMetric(found.directory).register(in: metrics.registry)
         try security.watchOpenConnections(flags)
         if let settings = flags.tracing { try startTracing(settings) }
         metrics.show(.current, isForced: flags.forceNewCluster)

@@ -19,15 +19,22 @@ package struct DoctorReport {
         }
         let lines = omissions.map { Self.wrapped("  ", "\($0.checks.map(\.rawValue).joined(separator: ", "))\(suffix($0.members)): \($0.reason)") }
         if !lines.isEmpty { blocks.append("Not checked:\n" + lines.joined()) }
-        if case let sites = diagnosis.sites.lines, !sites.isEmpty { blocks.append("Sites:\n" + sites.map { Self.wrapped("  ", $0) }.joined()) }
-        if !rollback.isEmpty { blocks.append("Rollback:\n" + rollback.map { Self.wrapped("  ", $0) }.joined()) }
-        if case let backups = diagnosis.backupLines, !backups.isEmpty {
-            blocks.append("Backups:\n" + backups.map { Self.wrapped("  ", $0) }.joined())
+        for (title, lines) in [("Sites", diagnosis.sites.lines), ("Rollback", rollback), ("Backups", diagnosis.backupLines), ("Kept data", keptData)]
+        {
+            if !lines.isEmpty { blocks.append("\(title):\n" + lines.map { Self.wrapped("  ", $0) }.joined()) }
         }
         return (blocks + [summary + "\n"]).joined(separator: "\n")
     }
 
     private var rollback: [String] { rollbackLines(diagnosis.facts.members.map { ($0.label, $0.status?.rollback ?? "") }) }
+
+    private var keptData: [String] {
+        diagnosis.facts.members.compactMap { member in
+            guard let bytes = member.metrics?[.keptData], bytes > 0 else { return nil }
+            return
+                "\(member.label) keeps \(Diagnosis.size(Int64(bytes), forConsole: diagnosis.facts.isForConsole)) of earlier data; see etcd-admin kept"
+        }
+    }
 
     package var table: TextTable {
         let found = diagnosis.findings.map {
@@ -54,8 +61,9 @@ package struct DoctorReport {
             json.list("commands", texts: finding.commands)
         }
         diagnosis.sites.writeFields(&json)
-        if !rollback.isEmpty { json.list("rollback", texts: rollback) }
-        if case let backups = diagnosis.backupLines, !backups.isEmpty { json.list("backups", texts: backups) }
+        for (name, lines) in [("rollback", rollback), ("backups", diagnosis.backupLines), ("kept_data", keptData)] where !lines.isEmpty {
+            json.list(name, texts: lines)
+        }
         json.list("not_checked", omissions) { omission, json in
             json.list("checks", texts: omission.checks.map(\.rawValue))
             write(omission.members, &json)

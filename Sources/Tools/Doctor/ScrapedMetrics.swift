@@ -49,6 +49,7 @@ package struct ScrapedMetrics {
         case olderPeers = "etcd_swift_older_peers"
         case awaitsPromotion = "etcd_swift_awaits_promotion"
         case waitsWithoutData = "etcd_swift_waits_without_data"
+        case keptData = "etcd_swift_kept_data_bytes"
         case processManager = "etcd_swift_process_manager"
         case forcedNewCluster = "etcd_swift_forced_new_cluster"
         case databaseLost = "etcd_swift_database_lost"

@@ -5,18 +5,16 @@ import MemberFlags
 import Offline
 import Restoration
 
-/// `etcd-admin kept`, `put-back` and `discard`: the data that restores have replaced.
+/// `etcd-admin kept`, `put-back` and `discard`: the earlier data that restores and members have kept.
 enum KeptCommands {
     static func advice(_ kept: String) -> String {
         "The earlier data is kept as \(kept): `put-back \(kept)` returns to it, `discard \(kept)` deletes it\n"
     }
 
     static var list: Command {
-        Command("kept", "List the data that restores have replaced") { invocation throws(ExitError) in
+        Command("kept", "List the earlier data that restores and members have kept") { invocation throws(ExitError) in
             let directories = try AdminContext(invocation, needsEndpoints: false).directories()
-            for (name, members) in directories.kept {
-                Terminal.print("\(name): \(members.joined(separator: ", ")); \(directories.describe(kept: name))\n")
-            }
+            for line in directories.keptLines { Terminal.print(line + "\n") }
         }
     }
 
@@ -48,7 +46,7 @@ enum KeptCommands {
     }
 
     static var discard: Command {
-        Command("discard <name>", "Delete data that a restore has kept") { invocation throws(ExitError) in
+        Command("discard <name>", "Delete data that `kept` lists") { invocation throws(ExitError) in
             let admin = try AdminContext(invocation, needsEndpoints: false)
             let name = try admin.argument("one of the entries that `kept` lists")
             let directories = try admin.directories()

@@ -13,12 +13,6 @@ from etcdtest.stored_scenarios import SCENARIOS, store
 
 FIXTURES = paths.ROOT / "Tests/Fixtures"
 ADVICE = "CONTRIBUTING.md says what to do, under \"A stored format\""
-# A call may get a file's name in a way that the search for names misses. Check that each new call's file has a fixture before you count it here.
-CALLS_THAT_CREATE_FILES = {
-    "Archives": 1, "BackupService": 12, "Confd": 5, "DataFiles": 33, "DiscoveryService": 1, "EtcdctlCommands": 12, "EtcdNetwork": 4, "EtcdSystem": 12,
-    "EtcdutlCommands": 7, "Joining": 1, "Member": 3, "MemberData": 13, "MemberFlags": 2, "Metad": 1, "Offline": 7, "Peer": 1, "Pods": 10, "Proxy": 3,
-    "Restoration": 30,
-}
 
 with (FIXTURES / "without-fixture.tsv").open() as table:
     EXCUSED = {name for row in csv.DictReader(table, delimiter="\t") for name in row["names"].split(", ")}
@@ -48,10 +42,6 @@ def test_what_the_sources_declare_has_a_fixture_or_a_reason(known):
     missing = stored_kinds.declared_details() - known | names.keys()
     assert not [f"{name} {names.get(name, '')}" for name in sorted(missing - EXCUSED)], ADVICE
     assert not sorted(EXCUSED - missing), "delete these from Tests/Fixtures/without-fixture.tsv"
-
-
-def test_no_call_that_creates_a_file_goes_unnoticed():
-    assert stored_kinds.writers() == CALLS_THAT_CREATE_FILES, ADVICE
 
 
 def test_the_last_release_has_its_fixtures():

@@ -116,19 +116,12 @@ def _sources() -> dict[pathlib.Path, str]:
     return {path.relative_to(paths.ROOT): re.sub(r"(?m)^\s*//.*", "", path.read_text()) for path in files}
 
 
-def writers() -> dict[str, int]:
-    """For each module, the number of calls that can give a file or a folder its name."""
-    counts: dict[str, int] = {}
-    for path, text in _sources().items():
-        counts[path.parts[2]] = counts.get(path.parts[2], 0) + len(CREATION.findall(text))
-    return {module: count for module, count in counts.items() if count}
-
-
 def declared_names() -> dict[str, pathlib.Path]:
     """The parts of paths in the modules that create files, each with a source file that has it."""
-    modules, found = writers(), {}
-    for path, text in _sources().items():
-        for match in CONTINUATION.finditer(text) if path.parts[2] in modules else ():
+    sources, found = _sources(), {}
+    modules = {path.parts[2] for path, text in sources.items() if CREATION.search(text)}
+    for path, text in sources.items():
+        for match in CONTINUATION.finditer(text) if path.parts[2] in modules or path.name == "DataPaths.swift" else ():
             parts = re.split(r"/|\\\([^)]*\)+", match[1] or match[2])
             found |= {part: path for part in parts if re.fullmatch(r"[\d.-]*[a-z][\w.-]*", part)}
     return found

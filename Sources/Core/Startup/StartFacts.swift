@@ -72,13 +72,15 @@ package struct MembersAnswer: Sendable, Equatable, CustomStringConvertible {
     package var clusterID: ClusterID?
     package var members: [MemberRecord] = []
     package var failure: String?
+    /// The member has no data either. One that has data may list the same members while its cluster has had no leader.
+    package var isWaiting: Bool = false
 
     package init(url: String) { self.url = url }
 
     package var description: String { "cluster \(clusterID?.hex ?? "") at \(url)" }
 
     /// A member announces its client URLs through the log, so that needs a quorum.
-    var hasStarted: Bool { members.contains { !$0.clientURLs.isEmpty } }
+    package var hasStarted: Bool { members.contains { !$0.clientURLs.isEmpty } }
 
     func showsRunning(_ cluster: ClusterID) -> Bool { clusterID == cluster && hasStarted }
 }

@@ -64,7 +64,7 @@ package struct StartRule {
         guard settings.joinsWhenAdded, !settings.isForced, settings.isExisting || !facts.data.hasLog, listing == nil else { return nil }
         guard let answers = facts.additionAnswers else { return .ask(.addition) }
         let other = answers.first { !$0.members.isEmpty }
-        let hasOtherSettings = settings.initialID != nil && other?.hasStarted == false
+        let hasOtherSettings = settings.initialID != nil && other?.isWaiting == true
         let denial = other.map { "\($0)" + (hasOtherSettings ? ", which waits too because the settings differ," : "") } ?? facts.lastWait?.denial
         if let denial { return .wait(facts.data.hasLog ? .leftover(denial: denial) : .addition(denial: denial)) }
         guard facts.data.hasLog else { return settings.initialID == nil ? .wait(.addition(denial: nil)) : nil }

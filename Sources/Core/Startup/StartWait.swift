@@ -44,7 +44,7 @@ package enum StartWait: Sendable, Equatable {
         case .confirmation: "this member waits up to 10 seconds for another member to list it"
         case .restore: "this member waits for the end of a restore"
         case .founders(let silent, _, _): "\(Advice.waitsWithoutData), and waits for the other initial members; no answer from \(Self.list(silent))"
-        case .otherCluster(let other, _) where other.hasStarted || other.members.isEmpty:
+        case .otherCluster(let other, _) where !other.isWaiting:
             "\(Advice.waitsWithoutData), and waits because the initial member at \(other.url) still belongs to cluster \(other.clusterID?.hex ?? "")"
         case .otherCluster(let other, _):
             "\(Advice.waitsWithoutData), and waits because the settings differ: the initial member at \(other.url) waits too, for cluster "
@@ -73,14 +73,15 @@ package enum StartWait: Sendable, Equatable {
         case .founders(_, let rest, _):
             "this member has no data, and bootstraps the cluster only after every initial member has answered, because one of them may have the "
                 + "cluster's data. Start the missing members. If this member should have data, check that its volume is mounted. To create a new "
-                + "cluster without the missing members, start all others without discovery and with --initial-cluster=\(Self.list(rest)), and add "
+                + "cluster without the missing members, start all others without discovery and with --initial-cluster=\(Self.list(rest, unnamed: "NAME=")), and add "
                 + "the missing members later"
         case .otherCluster(let other, let own):
             "an initial member belongs to another cluster, so this member does not bootstrap cluster \(own.hex). "
-                + (other.hasStarted || other.members.isEmpty
-                    ? "To replace \(other), start each of its initial members without data and with the new settings. To join the other cluster "
-                        + "instead, stop this member, add it there with etcdctl member add, and start it with --initial-cluster-state=existing"
-                    : "The settings differ: give all initial members the same --initial-cluster and --initial-cluster-token")
+                + (other.isWaiting
+                    ? "The settings differ: give all initial members the same --initial-cluster-token, and the same --initial-cluster or DNS records"
+                    : "That member has data. If it was restored, restore the same snapshot into a new data directory here too. To join the other "
+                        + "cluster instead, stop this member, add it there with etcdctl member add, and start it with --initial-cluster-state=existing. "
+                        + "Only to give up \(other), move its members' data aside, and start them with the new settings")
         case .cluster: "this member does not belong to a cluster yet; retrying every second"
         case .formerPeers: "before it forces a new cluster, this member checks whether a majority of the current cluster is running"
         case .confirmation, .discovery, .pod: reason
@@ -113,8 +114,8 @@ package enum StartWait: Sendable, Equatable {
         if case .leftover(let denial) = self { denial } else if case .addition(let denial) = self { denial } else { nil }
     }
 
-    /// In the format of `--initial-cluster`.
-    private static func list(_ members: [MemberRecord]) -> String {
-        members.flatMap { member in member.peerURLs.map { "\(member.name.isEmpty ? "NAME" : member.name)=\($0)" } }.joined(separator: ",")
+    /// In the format of `--initial-cluster`. DNS records have no names.
+    private static func list(_ members: [MemberRecord], unnamed: String = "") -> String {
+        members.flatMap { member in member.peerURLs.map { (member.name.isEmpty ? unnamed : member.name + "=") + $0 } }.joined(separator: ",")
     }
 }

@@ -48,6 +48,7 @@ enum StartScene {
                 case .otherWithMyAddress: (otherID, started("old") + [member("a", token: "old", hasStarted: true)])
                 case .otherRestored: (otherID, started(restored) + [member("a", token: restored)])
                 }
+            answer.isWaiting = self == .otherWaiting
             return answer
         }
     }

@@ -93,7 +93,7 @@ def test_late_members_found_no_second_cluster_and_can_be_added(clusters):
         member.spawn()
     for member in late:
         until(lambda member=member: f"{first.peer_url} still belongs to cluster {own}" in member.log(), member.log_tail)
-        assert "still belongs to cluster" in member.answer("Put", key=b"k").details
+        assert not is_listening(member.client_port)
         assert not (member.data / "member/wal").exists()
     joiner = late[0]
     joiner.stop()
@@ -102,6 +102,37 @@ def test_late_members_found_no_second_cluster_and_can_be_added(clusters):
     joiner.drop_client()
     joiner.start()
     assert until(lambda: joiner.get(b"k"), joiner.log_tail) == b"v"
+
+
+def test_the_client_port_closes_when_another_cluster_appears_and_opens_for_the_own_one(clusters):
+    cluster = partial(clusters)
+    waiting, other, last = cluster.members
+    waiting.spawn()
+    until(lambda: "no answer from" in waiting.answer("Status").details, waiting.log_tail)
+    other.initial_cluster = f"{other.name}={other.peer_url}"
+    other.start()
+    until(lambda: "still belongs to cluster" in waiting.log(), waiting.log_tail)
+    assert not is_listening(waiting.client_port)
+    with pytest.raises(OSError, match="in use"):
+        socket.create_server(("127.0.0.1", waiting.client_port))
+    other.kill()
+    other.forget()
+    other.initial_cluster = waiting.initial_cluster
+    for member in (other, last):
+        member.spawn()
+    cluster.check_serving()
+
+
+def test_a_member_with_data_and_without_a_leader_is_not_taken_for_one_that_waits(clusters):
+    empty, holder, _ = partial(clusters).members
+    upstream = clusters("3.5.16", start=False).members[0]
+    upstream.name, upstream.peer_port, upstream.initial_cluster = holder.name, holder.peer_port, holder.initial_cluster
+    upstream.flags += ["--initial-cluster-token", "another"]
+    upstream.spawn()
+    until(lambda: upstream.peer_url in http(upstream.peer_url + "/members")[2], upstream.log_tail)
+    empty.spawn()
+    until(lambda: "That member has data" in empty.log(), empty.log_tail)
+    assert "settings differ" not in empty.log()
 
 
 def test_members_with_different_settings_say_so_and_start_when_they_agree(clusters):
@@ -147,7 +178,12 @@ def test_the_go_client_loses_no_put_beside_waiting_members_or_during_a_rolling_r
         metrics = with_metrics(member)
         member.spawn()
         check_pages(metrics, label, words)
-    endpoints = [member.address for member in waiting + cluster.members]
+    late = clusters("ours", start=False).members[0]
+    late.initial_cluster = f"{cluster.any().initial_cluster},{late.name}-late={late.peer_url}"
+    late.name += "-late"
+    late.spawn()
+    until(lambda: "still belongs to cluster" in late.log(), late.log_tail)
+    endpoints = [member.address for member in [late, *waiting, *cluster.members]]
     with contextlib.ExitStack() as stack:
         if way != "direct":
             endpoints = [stack.enter_context(Proxy(way, endpoints).start()).address]

@@ -9,9 +9,9 @@ WAITS = (
     "waits", "an initial member belongs to another cluster, so this member does not bootstrap cluster ID. {}", "+incarnation +layout")
 # The recorded release founded a second cluster in these cases.
 CHANGED = {
-    ("empty", "new", "other cluster"): "To repla",
+    ("empty", "new", "other cluster"): "That mem",
     ("empty", "new", "other cluster, waiting"): "The sett",
-    ("empty", "new", "other cluster with its address"): "To repla",
+    ("empty", "new", "other cluster with its address"): "That mem",
 }
 
 

@@ -69,7 +69,7 @@ extension MemberStart {
     /// The other initial members ask the same question, so this member answers it meanwhile.
     private func askFounders(of cluster: InitialCluster, on loop: EventLoop) throws {
         foundersDueAt = foundersDueAt ?? Clock.now + .seconds(3)
-        try listen(on: .peers)
+        try setOpen(.peers, true)
         try server().update { ($0.founding, $0.servedFrom[.peers]) = (cluster, Clock.now) }
         let answers = try listings(at: cluster.otherURLs.map { try TransportURL($0) }, on: loop)
         facts.founderAnswers = answers
@@ -84,10 +84,18 @@ extension MemberStart {
     private func listings(at urls: [TransportURL], on loop: EventLoop) throws -> [MembersAnswer] {
         let client = try client ?? PooledHTTPClient(loop, dialer: peers.dialer)
         self.client = client
-        let outcomes = try server().interruptible {
-            client.askPeers(at: urls, timeout: max(.seconds(2), flags.peerDialTimeout)) { rule.isSettled(by: MembersAnswer("", .success($0))) }
+        let timeout = max(.seconds(2), flags.peerDialTimeout)
+        return try server().interruptible {
+            let outcomes = client.askPeers(at: urls, timeout: timeout) { rule.isSettled(by: MembersAnswer("", .success($0))) }
+            return urls.map { url in
+                var answer = MembersAnswer(url.text, outcomes[url] ?? .failure(RemoteFailure(description: "no answer yet")))
+                guard !answer.members.isEmpty, !answer.hasStarted, answer.clusterID != facts.initialCluster?.id, !rule.isSettled(by: answer)
+                else { return answer }
+                // Only a stand-in reports no version.
+                answer.isWaiting = (try? client.askPeers("/version", at: [url], timeout: timeout)[url]?.get().status) == 503
+                return answer
+            }
         }
-        return urls.map { MembersAnswer($0.text, outcomes[$0] ?? .failure(RemoteFailure(description: "no answer yet"))) }
     }
 
     private func announce() throws {

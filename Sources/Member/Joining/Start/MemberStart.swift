@@ -139,24 +139,25 @@ package final class MemberStart {
             switch wait {
             case .setup: began
             case .founders: foundersDueAt
-            case .otherCluster: settings.source == .dns ? nil : foundersDueAt
+            // Another cluster may be serving the clients that also have this address.
+            case .otherCluster(let other, _): other.isWaiting && settings.source != .dns ? foundersDueAt : nil
             case .addition, .leftover, .confirmation, .restore, .cluster, .formerPeers, .discovery, .pod: nil
             }
-        if rejectsClientsFrom != nil { try listen(on: .clients) }
+        try setOpen(.clients, rejectsClientsFrom != nil)
         try server().update { state in
             (state.wait, state.hasData, state.servedFrom[.metrics]) = (wait, facts.data.hasData, began)
-            if let rejectsClientsFrom { state.servedFrom[.clients] = rejectsClientsFrom }
+            state.servedFrom[.clients] = rejectsClientsFrom
         }
     }
 
     /// From now on, clients are left waiting until the member serves them.
     private func endWaits() throws {
-        try listen(on: .clients)
+        try setOpen(.clients, true)
         try server().update { ($0.wait, $0.servedFrom[.clients]) = (nil, nil) }
     }
 
-    func listen(on port: StandInServer.Port) throws {
-        for listener in try server().listeners[port] ?? [] { try listener.listen() }
+    func setOpen(_ port: StandInServer.Port, _ isOpen: Bool) throws {
+        for listener in try server().listeners[port] ?? [] { try listener.setOpen(isOpen) }
     }
 
     private func report(_ wait: StartWait) {

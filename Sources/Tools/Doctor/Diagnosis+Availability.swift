@@ -154,6 +154,10 @@ extension Diagnosis {
             let removals: [String] = members.map { "# Only if it will never start: etcdctl member remove \(GoText.hex($0.id))" }
             return Finding(name, severity, members.map(\.id), lead + evidence, cure: cure, commands: members.flatMap(commands(toStart:)) + removals)
         }
+        guard !members.allSatisfy(\.waitsWithoutData) else {
+            let cure = "It runs without data. Check that its volume is mounted; otherwise follow the advice in its log."
+            return Finding(name, severity, members.map(\.id), lead + evidence, cure: cure, commands: members.flatMap(commands(forLogOf:)))
+        }
         let cure =
             "Start it with its data; if it is running, check whether it is frozen or cut off. If it cannot come back, remove it "
             + "and add a new member (docs/guide/recovery.md, \"Replace a member\"). \(Advice.keepData)."

@@ -28,12 +28,12 @@ package struct DoctorReport {
 
     private var rollback: [String] { rollbackLines(diagnosis.facts.members.map { ($0.label, $0.status?.rollback ?? "") }) }
 
+    private var keepers: [(member: DoctorFacts.Member, bytes: Int64)] {
+        diagnosis.facts.members.map { ($0, Int64($0.metrics?[.keptData] ?? 0)) }.filter { $0.1 > 0 }
+    }
+
     private var keptData: [String] {
-        diagnosis.facts.members.compactMap { member in
-            guard let bytes = member.metrics?[.keptData], bytes > 0 else { return nil }
-            return
-                "\(member.label) keeps \(Diagnosis.size(Int64(bytes), forConsole: diagnosis.facts.isForConsole)) of earlier data; see etcd-admin kept"
-        }
+        keepers.map { "\($0.member.label) keeps \(Diagnosis.size($0.bytes, forConsole: false)) of earlier data; see etcd-admin kept" }
     }
 
     package var table: TextTable {
@@ -61,8 +61,13 @@ package struct DoctorReport {
             json.list("commands", texts: finding.commands)
         }
         diagnosis.sites.writeFields(&json)
-        for (name, lines) in [("rollback", rollback), ("backups", diagnosis.backupLines), ("kept_data", keptData)] where !lines.isEmpty {
-            json.list(name, texts: lines)
+        if !rollback.isEmpty { json.list("rollback", texts: rollback) }
+        if case let backups = diagnosis.backupLines, !backups.isEmpty { json.list("backups", texts: backups) }
+        if !keepers.isEmpty {
+            json.list("kept_data", keepers) { keeper, json in
+                json.field("name", always: keeper.member.label)
+                json.field("bytes", always: keeper.bytes)
+            }
         }
         json.list("not_checked", omissions) { omission, json in
             json.list("checks", texts: omission.checks.map(\.rawValue))

@@ -1,5 +1,7 @@
 """`etcd-admin kept`, `discard` and `put-back`, and `doctor`, with each kind of earlier data."""
 
+import json
+
 import pytest
 
 from etcdtest.machines import Machines
@@ -33,6 +35,8 @@ def test_all_kinds_are_listed_measured_and_discarded(machine):
     assert "Kept data" not in machine.run("etcdctl", "doctor", "--observe=1s", code=None).stdout
     place(machine, OTHER_KINDS + OF_THE_USER)
     until(lambda: "m1 keeps 1.0 MB of earlier data" in machine.run("etcdctl", "doctor", "--observe=2s", code=None).stdout, "the size")
+    report = json.loads(machine.run("etcdctl", "doctor", "--observe=1s", "-w", "json", code=None).stdout)
+    assert report["kept_data"] == [{"name": "m1", "bytes": 1_000_000}]
     kept = names(machine)
     assert len(kept) == len(OTHER_KINDS)
     for name in kept:
@@ -47,7 +51,7 @@ def test_the_last_line_is_the_copy_of_the_last_restore(machine):
     machine.admin("save", "backup.db")
     machine.ctl("put", "key", "second")
     machine.admin("restore", "--yes", "backup.db")
-    place(machine, OTHER_KINDS[:3])
+    place(machine, [*OTHER_KINDS[:3], "member.before-upgrade/snap/lmdb"])
     assert machine.value("key") == "first"
     machine.admin("put-back", names(machine)[-1])
     assert machine.value("key") == "second"

@@ -27,10 +27,11 @@ extension MemberDirectories {
     /// A line for each name. The copies of restores come last, because scripts give the last name to `put-back`.
     package var keptLines: [String] {
         let others = Dictionary(grouping: allKept.filter { $0.data.kind != .restore }, by: \.data.name).ordered { $0.key < $1.key }
+        let copies = kept.filter { KeptData.isRenamedByHand($0.name) } + kept.filter { !KeptData.isRenamedByHand($0.name) }
         return others.map { name, parts in
             let size = GoText.size(UInt64(parts.reduce(0) { $0 + $1.data.bytes }))
             return "\(name): \(Set(parts.map(\.member)).ordered().joined(separator: ", ")); \(parts[0].data.kind.rawValue); \(size)"
-        } + kept.map { "\($0.name): \($0.members.joined(separator: ", ")); \(describe(kept: $0.name))" }
+        } + copies.map { "\($0.name): \($0.members.joined(separator: ", ")); \(describe(kept: $0.name))" }
     }
 
     /// The names under which restores have kept data, each with the members that took part. The oldest is first.
@@ -58,9 +59,7 @@ extension MemberDirectories {
     func members(keepingData name: String) throws(ToolError) -> [String] {
         let parts = try parts(named: name)
         if let other = parts.first(where: { $0.data.kind != .restore })?.data {
-            throw ToolError(
-                "\(name) is \(other.kind.rawValue), and put-back takes only what a restore has kept. Nothing was changed. To read it, run etcdutl "
-                    + "inspect \(other.path)")
+            throw ToolError("\(name) is \(other.kind.rawValue), and put-back takes only what a restore has kept. Nothing was changed")
         }
         guard parts.contains(where: { hasKeptData($0.member, name) }) else {
             throw ToolError("\(name) holds no data, because no member had any before that restore. Nothing was changed")

@@ -186,7 +186,8 @@ def test_the_go_client_loses_no_put_beside_waiting_members_or_during_a_rolling_r
     endpoints = [member.address for member in [late, *waiting, *cluster.members]]
     with contextlib.ExitStack() as stack:
         if way != "direct":
-            endpoints = [stack.enter_context(Proxy(way, endpoints).start()).address]
+            # By default, upstream's gateway avoids an endpoint for a minute after one failure, and so has none left after a quick rolling restart.
+            endpoints = [stack.enter_context(Proxy(way, endpoints, *["--retry-delay=200ms"] * ("official" in way)).start()).address]
 
         def put():
             command = [GO_ETCDCTL, "--endpoints", ",".join(endpoints), "--command-timeout=60s", "--dial-timeout=60s", "put", "k", "v"]

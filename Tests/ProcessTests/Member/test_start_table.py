@@ -1,9 +1,9 @@
 """A start has the outcome, the message and the files that start_table.tsv records."""
 
 import pytest
-from start_table import TABLE, record
 
 from etcdtest import paths
+from start_table import TABLE, record
 
 WAITS = (
     "waits", "an initial member belongs to another cluster, so this member does not bootstrap cluster ID. {}", "+incarnation +layout")

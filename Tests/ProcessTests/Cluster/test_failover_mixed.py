@@ -64,9 +64,9 @@ def test_a_rolling_upgrade_under_kills_neither_loses_nor_doubles_a_write(cluster
     counters.check()
 
 
-@OTHER_RELEASES
+@pytest.mark.parametrize("other", ["3.5.16"])
 def test_a_write_that_went_to_a_leader_of_another_release_is_not_proposed_again(clusters, other):
-    """Such a leader may pass a proposal on to its successor, so it is never certain that the proposal is lost."""
+    """A leader without barriers may pass a proposal on to its successor, so it is never certain that the proposal is lost."""
     cluster = clusters(other, "ours", "ours")
     leader, follower, _ = cluster.members
     cluster.move_leader(leader)

@@ -22,6 +22,7 @@ package final class MemberStart {
     private var reported: (reason: String, at: Instant)?
     /// Members that start together need only moments. Until then, clients are left waiting, and the log says nothing.
     var foundersDueAt: Instant?
+    private var foundersReportAt: Instant?
     var client: PooledHTTPClient?
     var announcement: SelfAnnouncement<HTTPRemotePeers>?
     /// What the log has already reported.
@@ -161,7 +162,8 @@ package final class MemberStart {
     }
 
     private func report(_ wait: StartWait) {
-        if case .founders = wait, Clock.now < foundersDueAt ?? began { return }
+        // The advice lists the members that answer. It must not change while the operator stops them one by one to follow it.
+        if case .founders = wait, Clock.now < foundersReportAt ?? foundersDueAt ?? began { return }
         let repeats = wait.pace.repeats
         if let reported, reported.reason == wait.reason, repeats.map({ Clock.now < reported.at + $0 }) ?? true { return }
         reported = (wait.reason, Clock.now)
@@ -169,6 +171,7 @@ package final class MemberStart {
         guard case .founders = wait else {
             return logger.warn(wait.advice, ["reason": .string(wait.reason), "data-dir": .string(flags.dataDirectory)])
         }
+        foundersReportAt = repeats.map { Clock.now + $0 }
         logger.warn(wait.advice, ["waiting-for": .strings(wait.failures)])
     }
 }

@@ -1,15 +1,17 @@
 """For each history rule, a sequence that ends worse without that rule. The rule `old site` has its test in Cluster/test_old_site.py."""
 
 import contextlib
+import types
 
 import pytest
 
 from etcdtest import paths
+from etcdtest.founders import answering_at
 from etcdtest.partition import Unavailable
 from etcdtest.waiting import PATIENCE, throughout, until
 from procedures import calls
 from procedures.fleet import Fleet
-from procedures.network import in_own_network
+from procedures.network import in_own_network, peer_url
 from procedures.steps import parse
 
 STATIC = "static m0 m1 m2; snapshot m0 as=s1; write m1"
@@ -28,7 +30,7 @@ SEQUENCES = {
     "single voter": (f"{GROWN}; stop {ALL}; wipe m0; start m0; write m0; start m1 m2", "m0", "fenced"),
     "first write": (f"{STATIC}; remove m0 at=m2; remove m1 at=m2; restore m0 m1 from=s1 cluster=m0,m1,m2", "m0", "diverged"),
     "rejection": (f"{STATIC}; image m0; stop {ALL}; wipe {ALL}; start {ALL}; write m1; boot m0", "m0", "exited"),
-    "leftover member": (f"{STATIC}; static m3 token=other; move m2 to=m3; wipe m0 m1; start m0 m1; write m0; heal; start m2", "m2", "exited"),
+    "leftover member": (f"{STATIC}; stop m2; wipe m0 m1; start m0 m1; write m0; start m2", "m2", "exited"),
     # The first one that founds the cluster exits. If that is before it has answered the other one, that one keeps waiting.
     "different restores": (f"{STATIC}; wipe {ALL}; restore m0 from=s1 cluster=m0,m1,m2; start m1; start m2", "m1 m2", "exited"),
     "outdated start": ("static m0; image m0; add m1 at=m0; write m1; boot m0", "m0", "diverged"),
@@ -54,8 +56,13 @@ def test_a_rule_acts_in_its_sequence(rule):
     name = names.split()[-1]
 
     def run():
-        with contextlib.closing(Fleet(paths.OURS, paths.OUR_UTL)) as fleet:
+        with contextlib.closing(Fleet(paths.OURS, paths.OUR_UTL)) as fleet, contextlib.ExitStack() as stand_in:
             for number, step in enumerate(parse(text), 1):
+                if rule == "leftover member" and step.verb == "start":
+                    # The new cluster is founded while something else answers at the address of the stopped member.
+                    stand_in.close()
+                    if "m2" not in step.machines:
+                        stand_in.enter_context(answering_at(peer_url("m2"), like=types.SimpleNamespace(peer_url=peer_url("m0"))))
                 fleet.do(step, f"k{number}", PATIENCE)
                 if step.verb in ("start", "restore"):
                     await_start(fleet, step.machines[0])

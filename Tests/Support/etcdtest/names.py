@@ -132,6 +132,10 @@ class Services(contextlib.ExitStack):
             self.metad = stack.enter_context(Metad(self.member.address, flags=["--prefix", "/metad"])).loaded()
             self.cluster = stack.enter_context(Cluster(["ours", "ours"], flags=["--metrics", "extensive"])).start()
             self.sites = Sites(stack.enter_context(Cluster(["ours"])), standbys=1).start()
+            self.waiting = stack.enter_context(Server(paths.OURS, security=False))
+            self.waiting.founding_flags = lambda: ["--initial-cluster", f"default={self.waiting.peer_url},other=http://127.0.0.1:{free_port()}"]
+            self.waiting.spawn()
+            until(lambda: ask(self.waiting.endpoint + "/livez")[0] == 200, self.waiting.log_tail)
             self.push(stack.pop_all())
         return self
 
@@ -154,7 +158,7 @@ def metric_pages(services: Services, awaited: dict[str, set[str]]) -> dict[str, 
 
     def shown() -> dict[str, str]:
         return {
-            "etcd": scrape(leader) + scrape(services.secure) + scrape(services.sites.east[0]),
+            "etcd": "".join(map(scrape, (services.waiting, leader, services.secure, services.sites.east[0]))),
             "etcd-proxy": "".join(proxy.get("/proxy/metrics")[2] for proxy in proxies),
             "etcd-discovery": scrape(services.discovery), "etcd-backup": scrape(services.backup), "etcd-confd": scrape(services.confd),
             "etcd-metad": services.metad.manage("GET", "/metrics").body.decode(),

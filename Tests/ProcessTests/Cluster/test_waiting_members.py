@@ -65,10 +65,10 @@ def test_each_wait_has_its_reason_on_the_metrics_port_and_ends_with_a_signal(sto
         assert stopped.stop() == 0 and "has no data to save" in stopped.log()
 
 
-def test_a_machine_without_credentials_opens_only_its_metrics_port(tmp_path):
+def test_a_machine_without_credentials_opens_only_its_metrics_port_without_tls(tmp_path):
     with Machines(tmp_path) as site:
         machine, metrics = site.machine(1), f"http://127.0.0.1:{free_port()}"
-        machine.variables["ETCD_LISTEN_METRICS_URLS"] = metrics
+        machine.variables["ETCD_LISTEN_METRICS_URLS"] = f"{metrics},https://127.0.0.1:{free_port()}"
         machine.start()
         check_pages(metrics, "setup", "etcd-admin init or join")
         listening = subprocess.check_output(["ss", "--listening", "--tcp", "--numeric", "--processes"], text=True)

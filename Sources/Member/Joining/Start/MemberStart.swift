@@ -128,7 +128,8 @@ package final class MemberStart {
         // Without credentials, the client port would lack the TLS that it will have later.
         let clientURLs = flags.credentials != nil && !facts.data.hasLog ? flags.listenClientURLs : []
         let credentials = (clientURLs + flags.listenMetricsURLs).contains(where: \.isTLS) ? try loadedSecurity().clients : nil
-        let metrics = try Listeners.open(flags.listenMetricsURLs, Socket.ListenOptions(), credentials, flag: "listen-metrics-urls")
+        let metricsURLs = flags.listenMetricsURLs.filter { credentials != nil || !$0.isTLS }
+        let metrics = try Listeners.open(metricsURLs, Socket.ListenOptions(), credentials, flag: "listen-metrics-urls")
         let clients = try Listeners.open(clientURLs, Socket.ListenOptions(), credentials, flag: "listen-client-urls")
         let made = try StandInServer([.metrics: metrics, .clients: clients], logger: logger)
         standIn = made

@@ -106,12 +106,23 @@ package struct StartRule {
         if let refusal = answers.lazy.compactMap({ refusal(by: $0, cluster) }).first { return .refuse(refusal) }
         // The list of a running cluster would have shown that this member has run in it.
         if answers.contains(where: { $0.showsRunning(cluster.id) }) { return .act(.found(cluster)) }
-        if let other = answers.first(where: { $0.clusterID ?? cluster.id != cluster.id }) { return .wait(.otherCluster(other, own: cluster.id)) }
+        if let other = otherCluster(among: answers, cluster.id) { return .wait(.otherCluster(other, own: cluster.id)) }
         // A member that has only just started lists nobody yet.
         let answered = answers.filter { !$0.members.isEmpty }.map(\.url)
         let silent = cluster.others.filter { !$0.peerURLs.contains(where: answered.contains) }
         guard !silent.isEmpty else { return .act(.found(cluster)) }
         return .wait(.founders(silent: silent, rest: cluster.members.filter { !silent.contains($0) }, answers))
+    }
+
+    /// A member with data comes first. It counts also while it is silent, as during a rolling restart of its cluster.
+    private func otherCluster(among answers: [MembersAnswer], _ own: ClusterID) -> MembersAnswer? {
+        let others = answers.filter { $0.clusterID ?? own != own }
+        if let holder = others.first(where: { !$0.isWaiting }) { return holder }
+        guard case .otherCluster(var earlier, _) = facts.lastWait, !earlier.isWaiting,
+            let silent = answers.first(where: { $0.url == earlier.url && $0.clusterID == nil })
+        else { return others.first }
+        earlier.failure = silent.failure
+        return earlier
     }
 
     private func refusal(by answer: MembersAnswer, _ cluster: InitialCluster) -> StartRefusal? {

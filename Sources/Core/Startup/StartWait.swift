@@ -46,6 +46,7 @@ package enum StartWait: Sendable, Equatable {
         case .founders(let silent, _, _): "\(Advice.waitsWithoutData), and waits for the other initial members; no answer from \(Self.list(silent))"
         case .otherCluster(let other, _) where !other.isWaiting:
             "\(Advice.waitsWithoutData), and waits because the initial member at \(other.url) still belongs to cluster \(other.clusterID?.hex ?? "")"
+                + (other.failure == nil ? "" : ", according to its last answer")
         case .otherCluster(let other, _):
             "\(Advice.waitsWithoutData), and waits because the settings differ: the initial member at \(other.url) waits too, for cluster "
                 + "\(other.clusterID?.hex ?? "") with the members \(Self.list(other.members))"

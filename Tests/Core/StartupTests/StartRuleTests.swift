@@ -60,6 +60,17 @@ import Testing
         #expect(text(stepOfFounder(.otherWaiting, .waiting)).contains("the settings differ: the initial member at http://b:2380 waits too"))
     }
 
+    @Test func `a member with data is named before one that waits, also after it has fallen silent`() {
+        #expect(text(stepOfFounder(.otherWaiting, .otherRunning)).contains("http://c:2380 still belongs"))
+        var facts = StartFacts()
+        (facts.isLocked, facts.initialCluster) = (true, StartScene.cluster)
+        facts.note(.otherCluster(StartScene.Peer.otherRunning.answer(from: "c"), own: StartScene.cluster.id), StartScene.settings)
+        facts.founderAnswers = [StartScene.Peer.waiting.answer(from: "b"), StartScene.Peer.silent.answer(from: "c")]
+        #expect(text(StartRule(StartScene.settings, facts).next).contains("http://c:2380 still belongs"))
+        facts.founderAnswers?[1] = StartScene.Peer.waiting.answer(from: "c")
+        #expect(StartRule(StartScene.settings, facts).next == .act(.found(StartScene.cluster)))
+    }
+
     @Test func `the first advice about a silent member is to start it`() throws {
         let advice = text(stepOfFounder(.waiting, .silent))
         #expect(

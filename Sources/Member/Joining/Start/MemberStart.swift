@@ -36,7 +36,7 @@ package final class MemberStart {
     var rule: StartRule { StartRule(settings, facts) }
 
     /// Go clients skip a closed port, but do not retry a rejected put. A start that may wait for its cluster therefore does not listen yet.
-    package var keepsClientPortsClosed: Bool { flags.forceNewCluster || flags.discovery != nil && !flags.hasLog }
+    package var keepsClientPortsClosed: Bool { flags.forceNewCluster || (flags.discovery != nil || flags.initialCluster.count > 1) && !flags.hasLog }
 
     /// Returns when the member may lock its data directory. In a pod, the result has the settings that the pod's agent has chosen.
     package func prepare() throws(StartError) -> MemberStart {

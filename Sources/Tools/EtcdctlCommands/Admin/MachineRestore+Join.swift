@@ -49,7 +49,8 @@ extension MachineRestore {
             if let restored = waiting.first { return restored }
             if answers.contains(where: { $0.cluster == current?.cluster && awaitsThisMember($0) }) { return nil }
             if hasJoinedByItself(answers) { return nil }
-            let silent: [String] = others.filter { url in !answers.contains { $0.url == url } }.map(\.text)
+            // A member that has only just started lists nobody yet.
+            let silent: [String] = others.filter { url in !answers.contains { $0.url == url && !$0.members.isEmpty } }.map(\.text)
             guard !silent.isEmpty, Clock.now < limit else { throw .refusal(absenceOfRestore(answers)) }
             if !hasToldOfWait { Terminal.error("waiting for a restored member at \(silent.joined(separator: " or "))\n") }
             hasToldOfWait = true

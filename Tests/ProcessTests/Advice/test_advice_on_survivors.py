@@ -21,7 +21,7 @@ def site(tmp_path):
 
 
 def found_three(site):
-    """A killed member knows the names of the others only if its log says that they are committed, which later entries do."""
+    """A killed member's log says that the promotions are committed only if later entries follow."""
     machines = site.found(3)
     for machine in machines:
         machine.ctl("put", "key", "first")

@@ -120,6 +120,9 @@ class Machines(contextlib.ExitStack):
             other.join(first.invite(other))
             other.start()
         await_voters(*machines)
+        # A stopped machine knows the others' names from this file, which its member updates a moment later.
+        files = [machine.data / "credentials/members" for machine in machines]
+        until(lambda: all(f"{machine.name}: " in file.read_text() for file in files for machine in machines), first.log)
         return machines
 
 

@@ -106,22 +106,21 @@ package struct StartRule {
         if let refusal = answers.lazy.compactMap({ refusal(by: $0, cluster) }).first { return .refuse(refusal) }
         // The list of a running cluster would have shown that this member has run in it.
         if answers.contains(where: { $0.showsRunning(cluster.id) }) { return .act(.found(cluster)) }
-        if let other = otherCluster(among: answers, cluster.id) { return .wait(.otherCluster(other, own: cluster.id)) }
         // A member that has only just started lists nobody yet.
         let answered = answers.filter { !$0.members.isEmpty }.map(\.url)
         let silent = cluster.others.filter { !$0.peerURLs.contains(where: answered.contains) }
+        if let other = otherCluster(among: answers, silent: silent, own: cluster.id) { return .wait(.otherCluster(other, own: cluster.id)) }
         guard !silent.isEmpty else { return .act(.found(cluster)) }
         return .wait(.founders(silent: silent, rest: cluster.members.filter { !silent.contains($0) }, answers))
     }
 
     /// A member with data comes first. It counts also while it is silent, as during a rolling restart of its cluster.
-    private func otherCluster(among answers: [MembersAnswer], _ own: ClusterID) -> MembersAnswer? {
+    private func otherCluster(among answers: [MembersAnswer], silent: [MemberRecord], own: ClusterID) -> MembersAnswer? {
         let others = answers.filter { $0.clusterID ?? own != own }
         if let holder = others.first(where: { !$0.isWaiting }) { return holder }
-        guard case .otherCluster(var earlier, _) = facts.lastWait, !earlier.isWaiting,
-            let silent = answers.first(where: { $0.url == earlier.url && $0.clusterID == nil })
+        guard case .otherCluster(var earlier, _) = facts.lastWait, !earlier.isWaiting, silent.contains(where: { $0.peerURLs.contains(earlier.url) })
         else { return others.first }
-        earlier.failure = silent.failure
+        earlier.failure = answers.first { $0.url == earlier.url }?.failure
         return earlier
     }
 

@@ -84,7 +84,7 @@ extension EtcdConfiguration {
             ("listen-client-urls", listenClientURLs, clientSecurity, "--cert-file, --key-file"),
             ("listen-client-http-urls", listenClientHTTPURLs, clientSecurity, "--cert-file, --key-file"),
             // A machine gets its certificate from `etcd-admin`, and keeps such a port closed until then.
-            ("listen-metrics-urls", awaitsSetup ? [] : listenMetricsURLs, clientSecurity, "--cert-file, --key-file"),
+            ("listen-metrics-urls", awaitsSetup && !runsAsProxy ? [] : listenMetricsURLs, clientSecurity, "--cert-file, --key-file"),
             ("listen-peer-urls", runsAsProxy ? [] : listenPeerURLs, peerSecurity, "--peer-cert-file, --peer-key-file"),
         ] where security.identity == nil && !security.isAutomatic {
             guard let url = urls.first(where: \.isTLS) else { continue }

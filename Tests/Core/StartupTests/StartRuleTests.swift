@@ -71,6 +71,17 @@ import Testing
         #expect(StartRule(StartScene.settings, facts).next == .act(.found(StartScene.cluster)))
     }
 
+    @Test func `an address of another cluster no longer counts when its member answers for this one at a second address`() {
+        let other = MemberRecord(id: MemberID(2), name: "b", peerURLs: ["http://b:2380", "http://c:2380"])
+        let cluster = InitialCluster([StartScene.me, other], me: StartScene.me)
+        var (facts, agreement) = (StartFacts(), MembersAnswer(url: "http://c:2380"))
+        (agreement.clusterID, agreement.members) = (cluster.id, cluster.members)
+        (facts.isLocked, facts.initialCluster) = (true, cluster)
+        facts.note(.otherCluster(StartScene.Peer.otherRunning.answer(from: "b"), own: cluster.id), StartScene.settings)
+        facts.founderAnswers = [StartScene.Peer.silent.answer(from: "b"), agreement]
+        #expect(StartRule(StartScene.settings, facts).next == .act(.found(cluster)))
+    }
+
     @Test func `the first advice about a silent member is to start it`() throws {
         let advice = text(stepOfFounder(.waiting, .silent))
         #expect(

@@ -64,9 +64,9 @@ def test_a_rolling_upgrade_under_kills_neither_loses_nor_doubles_a_write(cluster
     counters.check()
 
 
-@pytest.mark.parametrize("other", ["3.5.16"])
-def test_a_write_that_went_to_a_leader_of_another_release_is_not_proposed_again(clusters, other):
-    """A leader without barriers may pass a proposal on to its successor, so it is never certain that the proposal is lost."""
+@OTHER_RELEASES
+def test_a_write_that_went_to_a_frozen_leader_is_proposed_again_only_if_that_leader_has_barriers(clusters, other):
+    """Upstream's leader may pass a proposal on to its successor, so it is never certain that the proposal is lost."""
     cluster = clusters(other, "ours", "ours")
     leader, follower, _ = cluster.members
     cluster.move_leader(leader)
@@ -76,7 +76,11 @@ def test_a_write_that_went_to_a_leader_of_another_release_is_not_proposed_again(
     put = follower.client.unary("Put").future(kv.PutRequest(key=b"in doubt"), timeout=PATIENCE)
     cluster.leader(among=cluster.others(leader))
     follower.put(b"later")
-    assert follower.metric("etcd_swift_proposals_repeated_total") == repeated and follower.get(b"in doubt") is None
+    if other == "earlier":
+        put.result()
+        until(lambda: follower.metric("etcd_swift_proposals_repeated_total") == repeated + 1, "one repeated proposal")
+    else:
+        assert follower.metric("etcd_swift_proposals_repeated_total") == repeated and follower.get(b"in doubt") is None
     leader.resume()
     until(lambda: leader.put(b"last", timeout=5), "a write at the former leader")
     assert [one.version for one in follower.call("Range", key=b"in doubt").kvs] in ([], [1])

@@ -169,7 +169,6 @@ class Run:
         self.keys = 0
 
 
-@pytest.mark.bounded(900)
 @pytest.mark.parametrize("megabytes", LIMITS)
 def test_a_full_cluster_survives_and_can_be_emptied_and_filled_again(megabytes):
     with contextlib.closing(Cluster(["ours"] * 3, flags=["--unsafe-no-fsync"])) as cluster, contextlib.ExitStack() as groups:

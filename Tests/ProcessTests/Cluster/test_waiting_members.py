@@ -77,6 +77,11 @@ def test_a_machine_without_credentials_opens_only_its_metrics_port_without_tls(t
         until(lambda: http(metrics + "/readyz")[0] == 200, machine.log)
 
 
+def test_a_proxy_still_needs_a_certificate_for_a_metrics_port_with_tls(tmp_path):
+    flags = ["--proxy=on", "--join-when-added", f"--data-dir={tmp_path}", f"--listen-metrics-urls=https://127.0.0.1:{free_port()}"]
+    assert "TLS key/cert" in utl.run(paths.OURS, *flags, code=1).stderr
+
+
 def partial(clusters):
     cluster = clusters("ours", "ours", "ours", start=False)
     for member in cluster.members:

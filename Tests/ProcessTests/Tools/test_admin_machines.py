@@ -8,7 +8,7 @@ import grpc
 import pytest
 
 from etcdtest import paths, utl
-from etcdtest.founders import answering_at
+from etcdtest.founders import answering, answering_at
 from etcdtest.pair import http
 from etcdtest.server import Server
 from etcdtest.waiting import until
@@ -182,6 +182,13 @@ def test_a_foreign_snapshot_is_named_and_a_member_on_another_folder_is_not_resto
     assert "does not use" in machines.run(m1, "--wait=1s", "restore", foreign, code=1, ETCD_DATA_DIR=f"{tmp_path}/unused").stderr
     machines.check_serve(b"saved")
     assert "ANOTHER cluster" in machines.run(m1, "restore", foreign).stderr
+
+
+def test_join_waits_for_a_member_that_lists_nobody_yet(machines):
+    m1, m2, _ = machines.members
+    m1.kill()
+    with answering(m1.peer_url, lambda: (8, [])):
+        assert f"waiting for a restored member at {m1.peer_url}" in machines.run(m2, "--wait=1s", "join", code=1).stderr
 
 
 def test_a_member_that_has_started_empty_is_neither_joined_nor_restored_from(machines, snapshot):

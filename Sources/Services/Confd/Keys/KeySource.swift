@@ -26,9 +26,9 @@ extension BackendSettings {
     /// Requires that the nodes of a `serviceRecord` have been looked up.
     func makeSource(_ loop: EventLoop, _ logger: Logger) throws(ConfdError) -> any KeySource {
         switch kind {
-        case .etcdv3: try V3KeySource(loop, self)
+        case .etcdv3: try V3KeySource(loop, self, logger)
         case .etcdv2, .metad: try HTTPKeySource(loop, self)
-        case .etcd: EitherKeySource(v2: try HTTPKeySource(loop, self), v3: try V3KeySource(loop, self), prefersV2: followsOriginal, logger)
+        case .etcd: EitherKeySource(v2: try HTTPKeySource(loop, self), v3: try V3KeySource(loop, self, logger), prefersV2: followsOriginal, logger)
         case .env: EnvironmentKeySource()
         case .file: FileKeySource(loop, self, logger)
         }

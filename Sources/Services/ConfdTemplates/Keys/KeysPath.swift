@@ -21,7 +21,7 @@ package struct KeysPath: Hashable, Sendable, CustomStringConvertible {
     }
 
     package var description: String { String(decoding: bytes, as: UTF8.self) }
-    private var isRoot: Bool { bytes.count == 1 }
+    package var isRoot: Bool { bytes.count == 1 }
     private var parent: KeysPath { appending("..") }
 
     package func appending(_ text: String) -> KeysPath { KeysPath(bytes: (bytes + [Self.slash] + text.utf8)[...]) }

@@ -13,6 +13,8 @@ package struct KeysReading: Sendable {
     package var revision: Int64 = 0
     /// Paths that the v2 API does not have. Unlike an empty directory that is an error, as in confd 0.16.
     package var absent: [KeysPath] = []
+    /// Paths whose own key the user may not read. The keys below them are complete.
+    package var unreadable: [KeysPath] = []
     /// It comes from a metad that has not heard from its cluster for some seconds.
     package var isStale = false
     /// How the backend writes a path in its keys.
@@ -30,7 +32,10 @@ package struct KeysReading: Sendable {
     package func entries(within paths: [KeysPath]) -> [Entry] { entries.filter { entry in paths.contains { $0.contains(entry.key) } } }
 
     /// The keys as a template with this prefix sees them.
-    package func templateKeys(prefix: KeysPath) -> TemplateKeys { TemplateKeys(entries.map { (key: prefix.removed(from: $0.key), value: $0.value) }) }
+    package func templateKeys(prefix: KeysPath) -> TemplateKeys {
+        TemplateKeys(
+            entries.map { (key: prefix.removed(from: $0.key), value: $0.value) }, unreadable: unreadable.map { prefix.removed(from: $0.bytes) })
+    }
 
     package func checkPresence(of required: [KeysPath]) throws(ConfdError) {
         if let path = absent.first { throw ConfdError("the v2 API has no key or directory \(path); create it, or remove it from keys") }
@@ -53,7 +58,8 @@ extension KeysReading {
 
     /// Nil if `known` lacks a value that the response omits.
     package static func adding(
-        _ response: Etcdserverpb.TxnResponse, for paths: ArraySlice<KeysPath>, known: [KeysPath: MirroredValues], to reading: KeysReading
+        _ response: Etcdserverpb.TxnResponse, for paths: ArraySlice<KeysPath>, known: [KeysPath: MirroredValues],
+        access: [KeysPath: KeysAccess], to reading: KeysReading
     ) -> KeysReading? {
         var reading = reading
         if reading.revision == 0 { reading.revision = response.header?.revision ?? 0 }
@@ -63,12 +69,14 @@ extension KeysReading {
             return range.kvs
         }
         for path in paths {
+            if access[path] == .children { reading.unreadable.append(path) }
+            let own = access[path]?.ownRange(of: path) == nil ? [] : nextRows()
             var rows: [Mvccpb.KeyValue] = nextRows()
             if let copy = known[path] {
                 guard let whole = copy.complete(rows, newer: nextRows()) else { return nil }
                 rows = whole
             }
-            for pair in rows where path.contains(pair.key) {
+            for pair in own + rows where path.contains(pair.key) {
                 reading.entries.append(KeysReading.Entry(key: pair.key, value: pair.value, revision: pair.modRevision))
             }
         }

@@ -4,9 +4,12 @@ import EtcdBase
 /// except that memkv lists no directories in the root.
 package struct TemplateKeys: Sendable {
     private let pairs: [(key: [UInt8], value: [UInt8])]
+    /// Keys that the user may not read, and that may exist.
+    let unreadable: [[UInt8]]
 
     /// Keys have no prefix, and come in any order. As in confd they are cleaned, so `a//b/` is `/a/b`. Of equal keys the last counts.
-    package init(_ pairs: [(key: [UInt8], value: [UInt8])]) {
+    package init(_ pairs: [(key: [UInt8], value: [UInt8])], unreadable: [[UInt8]] = []) {
+        self.unreadable = unreadable
         let sorted = pairs.map { (key: SlashPath.rooted($0.key), value: $0.value) }.sorted { $0.key.compare($1.key.rawSpan) < 0 }
         self.pairs = sorted.indices.filter { $0 + 1 == sorted.count || sorted[$0].key != sorted[$0 + 1].key }.map { sorted[$0] }
     }

@@ -152,7 +152,7 @@ extension Diagnosis {
         let most = member.metrics?.series[.clientWatches]?.max { $0.value < $1.value }
         let holder = most.flatMap { series in series.label("client").map { "; \($0) holds \(Self.count(series.value))" } } ?? ""
         let cure = "A client opens watches and does not cancel them. Restart the client to free them, and then fix it. " + Self.whoWatches
-        let commands = most == nil ? [] : member.listed.clientURLs.prefix(1).map { "curl -fsS \($0)/debug/watches" }
+        let commands = most == nil ? [] : commands(toListWatchesOf: member)
         return Finding(.leakingWatchers, .warning, [member.id], evidence + holder, cure: cure, commands: commands)
     }
 }

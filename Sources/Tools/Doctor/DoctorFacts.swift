@@ -66,6 +66,7 @@ package struct DoctorFacts {
         /// Its address is not a loopback address, or it listens on all addresses of this machine.
         var isExposed = false
         var access = Access.unknown
+        var demandsCertificate: Bool = false
         var certificates: [CertificateSummary] = []
         var failure: String?
     }
@@ -90,6 +91,10 @@ package struct DoctorFacts {
     /// Those of `--cert` and `--cacert`.
     var identity: File?
     var authorities: File?
+    /// The path of `--key`.
+    var keyFile: String?
+    /// `/debug/watches` refuses a request without a token. It is only asked when a finding refers to it.
+    var watchListNeedsLogin: Bool = false
     /// How long the members were observed.
     var seconds = 0.0
     /// The caller's clock, in seconds since 1970.

@@ -84,6 +84,7 @@ package final class Examination {
         listeners = ListenerCheck(client.loop, patience: options.patience)
         facts.identity = Self.file("--cert", client.configuration.security.certificateFile)
         facts.authorities = Self.file("--cacert", client.configuration.security.authoritiesFile)
+        facts.keyFile = client.configuration.security.keyFile
         facts.isInContainer = ["/.dockerenv", "/run/.containerenv"].contains { Files.stamp($0) != nil }
         (facts.processManager, facts.isForConsole) = (.current, options.isForConsole)
         facts.compose = ComposeEnvironment()

@@ -87,7 +87,9 @@ final class ListenerCheck {
             if case .failure(let failure) = result {
                 found[position].failure = failure.reason
                 // The server has shown its certificate, and closed the connection for want of one in return.
-                if failure.kind == .closed, !found[position].certificates.isEmpty { found[position].access = .protected }
+                if failure.kind == .closed, !found[position].certificates.isEmpty {
+                    (found[position].access, found[position].demandsCertificate) = (.protected, true)
+                }
             }
             done(position, try? result.get())
         }

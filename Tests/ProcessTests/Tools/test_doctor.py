@@ -1,5 +1,6 @@
 """`etcdctl doctor` finds faults that are planted in real clusters, of our members and of the official ones, and nothing else."""
 
+import contextlib
 import datetime
 import json
 import re
@@ -10,8 +11,10 @@ import pytest
 import following
 from etcdtest import chains, paths
 from etcdtest.certificates import Authority, Identity, Security
-from etcdtest.cluster import PROGRAMS, Writer
+from etcdtest.cluster import PROGRAMS, Watching, Writer
 from etcdtest.machine import mock_groups
+from etcdtest.machines import Machines
+from etcdtest.metrics import scrape
 from etcdtest.proxy import Proxy
 from etcdtest.relay import Links, Relay
 from etcdtest.rpc import watch
@@ -406,6 +409,33 @@ def test_watchers_that_are_never_cancelled(clusters, kind):
     if kind == "ours":
         assert re.search(r"\b300\b", cure([only], found))
     stream.cancel()
+
+
+def test_the_command_that_lists_watches_works_in_a_founded_cluster(tmp_path):
+    with Machines(tmp_path) as site:
+        first, = site.found(1)
+        watching = site.enter_context(first.begin("etcdctl", "watch", "key"))
+        site.callback(watching.kill)
+
+        def advice():
+            report = json.loads(first.run("etcdctl", "doctor", "-w", "json", "--observe=500ms", "--max-watchers=1", code=None).stdout)
+            return [command for one in report["findings"] if one["name"] == "leaking-watchers" for command in one["commands"]]
+
+        script = "\n".join(until(advice, first.log))
+        done = subprocess.run(["sh", "-ec", script], cwd=tmp_path, env=first.variables, capture_output=True, text=True, timeout=PATIENCE)
+        assert done.returncode == 0 and json.loads(done.stdout)["busiest"][0]["user"] == "root", done
+
+
+@pytest.mark.parametrize("needs_certificate", [False, True])
+def test_the_command_that_lists_watches_works_with_tls(clusters, tmp_path, needs_certificate):
+    (tmp_path / "the user's files").mkdir()
+    authority = Authority(tmp_path / "the user's files")
+    client = authority.issue("operator") if needs_certificate else None
+    only = clusters("ours", secure=lambda name: Security(authority, authority.issue(name), client), **QUICK).any()
+    with contextlib.closing(Watching(only)):
+        until(lambda: "etcd_swift_client_watches{" in scrape(only), "the watch among the metrics")
+        found = finds([only], {"leaking-watchers": "m1"}, "--max-watchers=1")["findings"]["leaking-watchers"]
+        assert json.loads(cure([only], found))["watches"] == 1
 
 
 # Clocks, certificates and access

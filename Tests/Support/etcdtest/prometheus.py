@@ -20,15 +20,18 @@ def promtool(*arguments: str | pathlib.Path, **options) -> subprocess.CompletedP
 
 
 class Prometheus(Server):
-    """`targets` says where the servers listen that Configs/prometheus.yaml names, such as `{"etcd0:2381": "127.0.0.1:4001"}`."""
+    """`targets` says where the servers listen that Configs/prometheus.yaml names, such as `{"etcd0:2381": "127.0.0.1:4001"}`.
+
+    `text` takes the place of that file. Its relative paths are in `directory`.
+    """
 
     ready_text = "Server is ready to receive web requests"
 
-    def __init__(self, targets: dict[str, str]):
+    def __init__(self, targets: dict[str, str], text: str = ""):
         super().__init__(paths.BUILD / "prometheus", label="prometheus", security=False)
-        text = CONFIGURATION.read_text().replace("/etc/prometheus/rules.yaml", str(RULES))
+        text = text or CONFIGURATION.read_text().replace("/etc/prometheus/rules.yaml", str(RULES))
         for named, actual in targets.items():
-            assert named in text, f"{CONFIGURATION} does not name {named}"
+            assert named in text, f"the configuration does not name {named}"
             text = text.replace(named, actual)
         (self.directory / "prometheus.yaml").write_text(re.sub(r"_interval: 10s", "_interval: 1s", text))
 

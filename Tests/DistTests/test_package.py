@@ -129,6 +129,30 @@ def test_removal_and_purge_leave_the_data(machine):
     assert_ours_serves(machine)
 
 
+def test_the_backup_unit_follows_the_package_and_its_backups_stay(machine):
+    def backups(name):
+        return machine.run(f"systemctl show etcd-backup --value --property {name}").strip()
+
+    install(machine)
+    assert (backups("UnitFileState"), backups("ActiveState")) == ("disabled", "inactive")
+    machine.run("echo ETCD_BACKUP_INTERVAL=2h >/etc/default/etcd-backup; systemctl enable --now etcd; systemctl enable --now etcd-backup")
+    until(lambda: machine.run("ls /var/lib/etcd-backup/*.db"), "a backup")
+    process = backups("MainPID")
+    machine.run(NEXT_VERSION)
+    install(machine)
+    assert backups("ActiveState") == "active" and backups("MainPID") != process
+    machine.run(f"systemctl stop etcd-backup; rm -r next\n{NEXT_VERSION}")
+    install(machine)
+    assert backups("ActiveState") == "inactive"
+    machine.run("systemctl start etcd-backup; apt-get remove --yes etcd-swift; test -e /etc/default/etcd-backup")
+    assert backups("ActiveState") == "inactive"
+    install(machine)
+    assert backups("ActiveState") == "active"
+    stored = machine.run("systemctl stop etcd-backup; sha256sum /var/lib/etcd-backup/*.db")
+    assert machine.run("apt-get purge --yes etcd-swift >&2; find /etc /usr -name '*etcd*'") == ""
+    assert machine.run("sha256sum /var/lib/etcd-backup/*.db") == stored
+
+
 def test_lintian_finds_no_error(files):
     done = subprocess.run(["lintian", "--fail-on=error", *files.glob("*.deb")], capture_output=True, text=True)
     assert done.returncode == 0, done.stdout + done.stderr

@@ -14,6 +14,8 @@ WITHOUT_A_PAUSE = ["recovery.md#replace-a-member-on-several-machines", "machines
 RESTORE, UNDO = "restore.md#restore-on-several-machines", "restore.md#undo-a-restore-on-several-machines"
 REBUILD, REPLACE = "recovery.md#rebuild-on-several-machines", "machines.md#replace-a-machine"
 SECTIONS = {*FOUND, *WITHOUT_A_PAUSE, RESTORE, UNDO, REBUILD, REPLACE}
+# Only with systemd.
+BACKUP_UNIT = "backups.md#schedule-backups-on-several-machines"
 COMPOSE = dict(re.findall(r"(?m)^\| `(.*)` \| `(docker .*)` \|$", manual.PAGES["machines.md"].read_text()))
 COMPOSE["systemctl stop etcd"] = "docker compose stop"
 # `command` keeps it on the machine, also with Compose.

@@ -38,9 +38,10 @@ def add_programs(folder: pathlib.Path, *, symbolic: bool) -> None:
 
 
 def add_service(folder: pathlib.Path, prefix: pathlib.PurePath) -> None:
-    """The unit, which starts the `etcd` below `prefix`, and the sample of its settings."""
-    unit = (ROOT / "Configs/etcd.service").read_text()
-    write(folder / "lib/systemd/system/etcd.service", unit.replace("ExecStart=/usr/bin/", f"ExecStart={prefix / 'bin'}/"))
+    """The units, which start the programs below `prefix`, and the sample of the member's settings."""
+    for name in ("etcd.service", "etcd-backup.service"):
+        unit = (ROOT / "Configs" / name).read_text()
+        write(folder / "lib/systemd/system" / name, unit.replace("ExecStart=/usr/bin/", f"ExecStart={prefix / 'bin'}/"))
     copy(ROOT / "Configs/etcd.env", folder / "share" / NAME / "etcd.env")
 
 

@@ -118,7 +118,7 @@ enum StoredBackups {
         _ input: CommandInput, _ body: (CommandFlags, StorageSettings, any BackupStorage) throws(BackupFailure) -> Void
     ) -> Int32 {
         do throws(UsageError) {
-            let environment = ProcessEnvironment.all
+            let environment = try (input.flags.isSet("to") ? nil : BackupUnit())?.environment ?? ProcessEnvironment.all
             let flags = try BackupSettings.completed(input.flags, fetchFlags + BackupListing.flags, environment)
             let settings = try StorageSettings(flags, environment: environment, isEncrypted: !flags.text("identity").isEmpty)
             // These commands have no loop that would take signals.

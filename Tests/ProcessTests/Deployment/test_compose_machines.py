@@ -27,7 +27,7 @@ SECTIONS = {
     "replace-or-add-a-machine": "machines-details.md#replace-or-add-a-machine",
     "add-tls": "machines-details.md#add-tls",
     "renew-certificates": "machines-details.md#renew-certificates",
-    "schedule-backups": "backups.md#schedule-backups-on-several-machines",
+    "schedule-backups": "backups.md#schedule-backups-with-compose-on-several-machines",
     "restore-a-snapshot": machines_guide.RESTORE,
     "undo-a-restore": machines_guide.UNDO,
     "restore-one-member": "recovery.md#replace-a-member-on-several-machines",

@@ -36,6 +36,7 @@ def test_the_programs_are_one_file_that_the_unit_starts(prefix):
     assert sorted(path.name for path in (prefix / "bin").iterdir()) == sorted(PROGRAMS)
     assert {path.resolve() for path in (prefix / "bin").iterdir()} == {prefix.resolve() / "bin/etcd"}
     assert "\nExecStart=/opt/etcd/bin/etcd " in (prefix / "lib/systemd/system/etcd.service").read_text()
+    assert "\nExecStart=/opt/etcd/bin/etcd-backup\n" in (prefix / "lib/systemd/system/etcd-backup.service").read_text()
     assert [path for path in prefix.rglob("*") if path.stat().st_mode & 0o777 not in (0o644, 0o755)] == []
 
 

@@ -132,7 +132,7 @@ def test_the_procedures_work(scenario):
 
 
 def test_every_procedure_is_in_a_scenario():
-    with_docker = set(test_compose_machines.SECTIONS.values()) | machines_guide.SECTIONS
+    with_docker = set(test_compose_machines.SECTIONS.values()) | machines_guide.SECTIONS | {machines_guide.BACKUP_UNIT}
     assert set(manual.procedures()) == with_docker | {step for steps in SCENARIOS.values() for step in steps if "$ " not in step}
 
 

@@ -8,6 +8,7 @@ import debian
 import installation
 import machines_guide
 from etcdtest import paths
+from etcdtest.waiting import until
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0 and "PACKAGES" not in os.environ, reason="only root can start containers")
 
@@ -34,3 +35,38 @@ def test_a_cluster_that_init_founds_lives_through_the_guide(tmp_path):
     with debian.machines(4, installation.packages(tmp_path / "release", "--only=deb")) as machines:
         installation.install(machines.values(), "Debian package")
         machines_guide.live_through({name: installation.Terminal(name, machine) for name, machine in machines.items()})
+
+
+def test_one_command_schedules_backups_that_restore_finds(tmp_path):
+    with debian.machines(1, installation.packages(tmp_path / "release", "--only=deb")) as machines:
+        installation.install(machines.values(), "Debian package")
+        first = machines["m1"]
+        terminals = {"m1": installation.Terminal("m1", first)}
+
+        def await_backup_of(value):
+            first.run(f"etcdctl put hello {value}")
+            until(lambda: first.run(f"etcd-backup fetch copy.db; grep -c {value} copy.db"), lambda: first.run("journalctl -u etcd-backup"), pause=0.5)
+
+        def assert_restores(value, place):
+            first.run("etcdctl put hello lost")
+            assert f"Restored m1 from {place}\n" in first.run("etcd-admin restore --at now 2>&1")
+            machines_guide.follow(terminals, f"m1$ systemctl start etcd\nm1$ etcdctl get hello --print-value-only\n{value}")
+
+        machines_guide.follow(terminals, machines_guide.FOUND[0], "m1$ ! etcd-backup list\n…--to is missing…", machines_guide.BACKUP_UNIT)
+        assert first.run("stat --format '%U %a' /var/lib/etcd-backup /var/lib/etcd-backup/*.db | uniq") == "etcd 700\netcd 600\n"
+        first.run("systemctl stop etcd-backup")
+        assert_restores("world", "/var/lib/etcd-backup")
+
+        # The guide's steps for another directory. The service keeps working when root's certificate changes.
+        first.run("""
+            install -d -o etcd -m 700 /mnt/backups
+            printf '%s\\n' ETCD_BACKUP_TO=/mnt/backups ETCD_BACKUP_INTERVAL=10s >>/etc/default/etcd-backup
+            mkdir /etc/systemd/system/etcd-backup.service.d
+            printf '%s\\n' '[Service]' ReadWritePaths=/mnt/backups >/etc/systemd/system/etcd-backup.service.d/override.conf
+            systemctl daemon-reload
+            systemctl start etcd-backup""")
+        await_backup_of("before-the-rotation")
+        machines_guide.follow(terminals, "machines.md#rotate-the-ca")
+        await_backup_of("after-the-rotation")
+        assert first.run("systemctl show etcd-backup --property NRestarts; systemctl stop etcd-backup") == "NRestarts=0\n"
+        assert_restores("after-the-rotation", "/mnt/backups")

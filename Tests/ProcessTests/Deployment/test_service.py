@@ -56,17 +56,25 @@ def test_a_member_without_a_leader_is_not_ready(stopped, manager):
 
 
 @pytest.mark.skipif(not shutil.which("systemd-analyze"), reason="systemd-analyze is not there")
-def test_systemd_finds_no_mistake_in_the_unit(tmp_path):
-    unit = tmp_path / "etcd.service"
-    text = (CONFIGS / "etcd.service").read_text()
-    assert "ExecStart=/usr/bin/etcd " in text
-    unit.write_text(text.replace("ExecStart=/usr/bin/etcd ", f"ExecStart={paths.OURS} "))
+@pytest.mark.parametrize(("name", "program"), [("etcd", paths.OURS), ("etcd-backup", paths.BACKUP)], ids=["etcd", "etcd-backup"])
+def test_systemd_finds_no_mistake_in_the_unit(tmp_path, name, program):
+    unit = tmp_path / f"{name}.service"
+    text, count = re.subn(rf"ExecStart=/usr/bin/{name}(?=\s)", f"ExecStart={program}", (CONFIGS / unit.name).read_text())
+    assert count == 1
+    unit.write_text(text)
     done = subprocess.run(["systemd-analyze", "verify", "--man=no", unit], capture_output=True, text=True, timeout=PATIENCE)
     complaints = [line for line in done.stderr.splitlines() if "etcd" in line]
     assert done.returncode == 0 and not complaints, done.stderr
     done = subprocess.run(["systemd-analyze", "security", "--offline=yes", unit], capture_output=True, text=True, timeout=PATIENCE)
-    exposure = float(re.search(r"exposure level for etcd.service: ([\d.]+)", done.stdout).group(1))
+    exposure = float(re.search(rf"exposure level for {name}.service: ([\d.]+)", done.stdout).group(1))
     assert exposure < 2, done.stdout
+
+
+def test_the_backup_unit_has_the_sandbox_of_the_member():
+    def sandbox(name):
+        return [line for line in (CONFIGS / name).read_text().partition("StateDirectoryMode=")[2].splitlines() if not line.startswith("#")]
+
+    assert "ProtectSystem=strict" in sandbox("etcd.service") and sandbox("etcd-backup.service") == sandbox("etcd.service")
 
 
 def uncommented(text: str) -> str:

@@ -9,7 +9,8 @@ import subprocess
 import pytest
 
 from etcdtest.machines import Machines, await_voters, finish
-from etcdtest.waiting import throughout, until
+from etcdtest.s3 import storage
+from etcdtest.waiting import PATIENCE, throughout, until
 
 
 @pytest.fixture
@@ -25,6 +26,29 @@ def doctor(machine):
 def await_fence(*machines):
     for machine in machines:
         until(lambda machine=machine: "fenced" in machine.run("etcdctl", "get", "key", "--command-timeout=1s", code=None).stderr, machine.log)
+
+
+def test_without_a_location_the_bucket_of_the_backup_unit_is_read(site, tmp_path):
+    m1, = site.found(1)
+    (tmp_path / "default").mkdir()
+
+    def beside_the_unit(program, *arguments, code=0):
+        command = ["unshare", "--mount", "sh", "-c", 'mount --bind default /etc/default && exec "$@"', "-", m1.programs / program, *arguments]
+        variables = m1.variables | {"AWS_EC2_METADATA_DISABLED": "true"}
+        done = subprocess.run(command, cwd=tmp_path, env=variables, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=PATIENCE)
+        assert code in (None, done.returncode), done
+        return done.stdout + done.stderr
+
+    with storage() as bucket:
+        settings = bucket.variables | {"ETCD_BACKUP_TO": "s3://backups/unit", "ETCD_BACKUP_S3_ENDPOINT": bucket.endpoint}
+        (tmp_path / "default/etcd-backup").write_text("".join(f"{name}={value}\n" for name, value in settings.items()))
+        m1.run("etcd-backup", "--once", **settings)
+        m1.ctl("put", "key", "second")
+        assert "no backup was fetched from other" in beside_the_unit("etcd-admin", "restore", "--at=now", "other", code=None)
+        assert beside_the_unit("etcd-backup", "list", "-w", "simple").split() == [name.removeprefix("unit/") for name in bucket.names()]
+        assert "Restored m1 from s3://backups/unit" in beside_the_unit("etcd-admin", "restore", "--at=now")
+    m1.stop()
+    assert m1.start().value("key") == "first"
 
 
 def test_the_plan_comes_first_and_a_backup_location_is_read(site):

@@ -32,7 +32,7 @@ struct RestoreSource {
         revisionBump = admin.command.invocation.isGiven("bump-revision") ? bump : nil
         if command.invocation.isGiven("at") {
             guard !command.text("at").isEmpty else { throw .arguments("--at is empty: give a date, revision:NUMBER, or now for the newest backup") }
-            let usual: String? = command.arguments.isEmpty ? Variables(ProcessEnvironment.all)["ETCD_BACKUP_TO"] : nil
+            let usual = command.arguments.isEmpty ? try Self.usualLocation(admin) : nil
             label = if let usual { usual } else { try admin.argument("the folder or the bucket with the backups") }
             path = nil
             return
@@ -47,6 +47,13 @@ struct RestoreSource {
             throw .arguments("the member on this machine is \(machine.name), so run this command on the machine that has \(GoText.quote(label))")
         }
         path = machine.settings.dataDirectory
+    }
+
+    /// The unit's backups are of this machine's cluster, so they are no default for another one.
+    private static func usualLocation(_ admin: AdminContext) throws(ExitError) -> String? {
+        if let named = Variables(ProcessEnvironment.all)["ETCD_BACKUP_TO"] { return named }
+        guard admin.machine != nil else { return nil }
+        do throws(UsageError) { return try BackupUnit()?.place } catch { throw .arguments(error.message) }
     }
 
     func isOwnData(_ directories: MemberDirectories) -> Bool { path.map(directories.contains) ?? false }
@@ -95,7 +102,8 @@ struct RestoreSource {
 
     private func fetch(to file: String) throws(ExitError) {
         let passed: [String] = ["at", "cluster", "identity"].filter { !command.text($0).isEmpty }.map { "--\($0)=\(command.text($0))" }
-        let status: Int32 = BackupProgram.fetch(["--to=" + label] + passed + [file])
+        // Without --to, fetch finds the usual location too, together with the settings for its bucket.
+        let status = BackupProgram.fetch(command.arguments.map { "--to=" + $0 } + passed + [file])
         Signals.block()
         guard status == 0 else { throw .refusal("no backup was fetched from \(label)") }
     }

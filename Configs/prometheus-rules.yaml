@@ -435,7 +435,9 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "the {{ $labels.certificate }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
-          action: Replace the certificate files; no restart is needed. See docs/guide/security.md#renew-certificates.
+          action: >-
+            Replace the certificate files; no restart is needed. See docs/guide/security.md#renew-certificates. For the certificates ca and ca-link,
+            see docs/guide/machines.md#rotate-the-ca.
 
       - alert: etcdCertificateFilesRejected
         expr: etcd_swift_tls_files_rejected{job=~".*etcd.*"} == 1

@@ -2,7 +2,7 @@
 #
 #   on m1:  docker compose run --rm etcd-admin init m1 10.0.0.1
 #           docker compose up --detach --wait
-#           docker compose run --rm etcd-admin invite m2 10.0.0.2 > m2.invitation
+#           docker compose run --rm etcd-admin invite m2 10.0.0.2
 #   on m2:  docker compose run --rm etcd-admin join m2.invitation
 #           docker compose up --detach --wait
 #

@@ -1,6 +1,7 @@
 import EtcdBase
 import EtcdSystem
 import EtcdWire
+import Joining
 import MemberData
 import MemberFlags
 import Membership
@@ -17,9 +18,11 @@ extension Member {
 
     /// Nil if the user manages the member's settings.
     @_optimize(none)
-    func startAgent(_ found: Bootstrapped, _ status: SharedStatus) throws(StartError) -> MachineAgent? {
+    func startAgent(_ found: Bootstrapped, _ status: SharedStatus, _ peers: PeerThread, _ clients: ClientLoop) throws(StartError) -> MachineAgent? {
         let members: @Sendable () -> [Etcdserverpb.Member] = { status.value.members.map(\.message) }
-        let agent: MachineAgent? = flags.credentials.map { MachineAgent($0, found, security, logger: logger, members: members) }
+        let membership = flags.credentials.map {
+            MachineMembership($0, id: found.memberID, peerURLs: flags.advertisePeerURLs, dialer: security.dialer, logger: logger, members: members)
+        }
         metrics.registry.collected("etcd_swift_restore_awaited", help: "1 for each member that has not joined this restored cluster yet.", .gauge) {
             [cluster = found.clusterID] lines in
             for member in members() where RestoredIdentity.isAwaited(member, in: cluster) {
@@ -27,10 +30,21 @@ extension Member {
             }
         }
         metrics.registry.sampled("etcd_swift_awaits_promotion", help: "1 while this member is a learner that will promote itself, 0 otherwise.") {
-            agent?.wantsVote == true ? 1 : 0
+            membership?.wantsVote == true ? 1 : 0
         }
-        guard let agent else { return nil }
-        do throws(SystemError) { try Thread.start(name: "machine") { agent.run() }.detach() } catch { throw StartError("\(error)") }
+        let help = "1 while a learner that has caught up waits for its promotion. The labels say for whom."
+        metrics.registry.collected("etcd_swift_promotion_waits", help: help, .gauge) { lines in
+            if let wait = membership?.promotionWait { lines.add(MetricsRegistry.text(wait.labels), 1.0) }
+        }
+        guard let membership else { return nil }
+        let requests = MachineAgent.Requests(
+            serve: { [commands = clients.commands] in commands.post($0) }, redirect: { [work = peers.work] in work.post(.moves($0)) },
+            restart: { [control] in control.post(.rejoins) })
+        let agent = MachineAgent(membership, flags, cluster: found.clusterID, security, metrics.registry, requests)
+        do throws(SystemError) {
+            try Thread.start(name: "machine") { agent.run() }.detach()
+            try Thread.start(name: "membership") { membership.run() }.detach()
+        } catch { throw StartError("\(error)") }
         return agent
     }
 }

@@ -124,7 +124,7 @@ package final class Member {
         if processors > 1 { for own in clients.map(\.loop) + [peerLoop] { own.pollTime = flags.busyPollTime } }
         if !flags.sharesTurns { for own in clients.map(\.loop) + [peerLoop] { own.keepTurns() } }
         let peers = try startThreads(found, connections, status, security.dialer)
-        agent = try startAgent(found, status)
+        agent = try startAgent(found, status, peers, clients[0])
         peers.agent = agent
         keepPodInformed(of: status, peers.transport, cluster: found.clusterID, id: found.memberID)
         do throws(SystemError) {
@@ -208,6 +208,7 @@ package final class Member {
         let serving = clients.dropLast(metricsListeners.isEmpty ? 0 : 1)
         for client in serving {
             let others = serving.filter { $0 !== client }.map(\.server.seat)
+            client.otherSeats = others
             for listener in listeners { try client.server.serve(listener, httpListeners.isEmpty ? .all : .grpc, with: others) }
             for listener in httpListeners { try client.server.serve(listener, .http, with: others) }
         }
@@ -409,7 +410,7 @@ package final class Member {
         isReady = true
         logger.info("ready to serve client requests")
         service.tell(.ready)
-        agent?.noteReady()
+        agent?.membership.noteReady()
         beginSignsOfLife()
         memoryReturn = MemoryReturn(on: loop)
         let traffic: [(String, [TransportURL])] =

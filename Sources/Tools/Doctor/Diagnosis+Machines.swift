@@ -24,11 +24,52 @@ extension Diagnosis {
     }
 
     mutating func checkAwaitedVoter() {
-        let waiting: [Member] = answering.filter { $0.metrics?[.awaitsPromotion] == 1 }
-        guard voters.count == 1, waiting.count == 1 else { return }
-        let evidence: String = "\(waiting[0].label) stays a learner until a third member has caught up, because two voters tolerate no failure"
-        let cure: String = "Invite a third machine, and run join there. Both then become voters. See docs/guide/machines.md, \"Add machines\"."
-        suspect(Finding(.awaitingVoter, .warning, [waiting[0].id], evidence, cure: cure))
+        let learners = facts.members.filter { !$0.votes && !$0.listed.clientURLs.isEmpty }
+        // With one voter, a learner that cannot be asked from here may be the missing one.
+        let isOfMachines = voters.count == 1 && voters[0].metrics?[.rotation] != nil
+        for learner in learners where learner.metrics?[.awaitsPromotion] == 1 || isOfMachines && learner.status == nil {
+            guard let (evidence, cure) = promotionWait(of: learner) else { continue }
+            let text = "\(learner.label) stays a learner \(evidence)" + (voters.count == 1 ? "; the cluster has one voter" : "")
+            suspect(Finding(.awaitingVoter, .warning, [learner.id], text, cure: cure + " See docs/guide/machines.md, \"Add machines\"."))
+        }
+    }
+
+    private func promotionWait(of learner: Member) -> (evidence: String, cure: String)? {
+        let wait = learner.metrics?.series[.promotionWaits]?.first
+        let urls = wait?.label("urls") ?? ""
+        let opening = "Open the client port and the peer port of every member to all other members."
+        switch wait?.label("for") {
+        case "learner": return ("because it cannot reach the other learner at \(urls)", "Start that learner. " + opening)
+        case "voters": return ("because the voters at \(urls) have not promoted it", "Its log has their answer. " + opening)
+        case nil where voters.count > 1: return nil
+        case nil where learner.status == nil: return ("and does not answer at \(learner.listed.clientURLs[0])", "Start it. " + opening)
+        case nil where answering.count { $0.metrics?[.awaitsPromotion] == 1 } > 1:
+            return ("until it has caught up and reached the other learner at its peer port", opening)
+        default:
+            let cure = "Invite a third machine, and run join there. Both then become voters."
+            return ("until a third member has caught up, because two voters tolerate no failure", cure)
+        }
+    }
+
+    mutating func checkRotation() {
+        let rotating = answering.filter { $0.metrics?[.rotation] == 1 }.map(\.id)
+        guard !rotating.isEmpty else { return }
+        let evidence = "a rotation of the CA is not finished, so no machine can join, and \(labels(rotating)) still trust the old CA"
+        let cure = "Finish it. That needs all members, so first remove a member that is lost. See docs/guide/machines.md, \"Rotate the CA\"."
+        findings.append(Finding(.rotationUnderWay, .warning, rotating, evidence, cure: cure, commands: ["\(admin) rotate-ca finish"]))
+    }
+
+    /// For a certificate that expires at `notAfter`, if that is a CA of `etcd-admin` or a link from one.
+    func cure(ofAuthorityEndingAt notAfter: Int64) -> (cure: String, commands: [String])? {
+        let series = facts.members.flatMap { $0.metrics?.series[.certificateExpiry] ?? [] }
+        let kinds = series.filter { (Double(facts.now) + $0.value - Double(notAfter)).magnitude < 600 }.map { $0.label("certificate") }
+        let page = " See docs/guide/machines.md, \"Rotate the CA\"."
+        if kinds.contains("ca") {
+            let cure = "Rotate the CA. Give all applications the new ca.pem, and restart them before the old CA expires."
+            return (cure + page, ["\(admin) rotate-ca start"])
+        }
+        guard kinds.contains("ca-link") else { return nil }
+        return ("An earlier CA expires. Give the present ca.pem to applications that have only that CA, restart them, and drop its link." + page, [])
     }
 
     /// Replaces the findings about the quorum, whose cures do not apply.

@@ -23,10 +23,13 @@ extension Diagnosis {
             let owner = certificate.subject.isEmpty ? "a certificate" : "the certificate of \"\(certificate.subject)\""
             let when = left > 0 ? "expires in \(Self.time(left))" : "expired \(Self.time(-left)) ago"
             let evidence = "\(owner) \(when): \(uses.map(\.place).joined(separator: ", "))"
-            let cure = "Replace the certificate; members reload it without a restart. See docs/guide/security.md, \"Renew certificates\"."
+            let renewal = "Replace the certificate; members reload it without a restart. See docs/guide/security.md, \"Renew certificates\"."
+            let (cure, commands) = cure(ofAuthorityEndingAt: certificate.notAfter) ?? (renewal, [])
             let members = Set(uses.compactMap(\.member)).ordered()
             findings.append(
-                Finding(left > 0 ? .certificateExpiring : .certificateExpired, left > 0 ? .warning : .critical, members, evidence, cure: cure))
+                Finding(
+                    left > 0 ? .certificateExpiring : .certificateExpired, left > 0 ? .warning : .critical, members, evidence, cure: cure,
+                    commands: commands))
         }
         for listener in facts.listeners where listener.isTLS && listener.certificates.isEmpty {
             if facts.members.contains(where: { $0.id == listener.member && $0.metrics?[.certificateExpiry] != nil }) { continue }

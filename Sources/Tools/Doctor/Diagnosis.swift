@@ -53,6 +53,7 @@ package struct Diagnosis {
         checkMemoryLimits()
         checkQuotas()
         checkAwaitedVoter()
+        checkRotation()
         checkLostData()
         checkRestore()
         checkRollback()

@@ -32,9 +32,12 @@ package struct Finding {
         /// member's address has data.
         /// - Severity: critical
         case dataLost = "data-lost"
-        /// The cluster has one voter, and a learner waits for a third member before it promotes itself.
+        /// A learner has not promoted itself yet. The finding says whether it waits for a third member, another learner or the voters.
         /// - Severity: warning
         case awaitingVoter = "awaiting-voter"
+        /// `etcd-admin rotate-ca start` has run, and `finish` has not. No machine can join until then.
+        /// - Severity: warning
+        case rotationUnderWay = "rotation-under-way"
         /// Neither `doctor` nor the other members get a response from a member, or a member was added but has not started.
         /// - Severity: warning
         case memberDown = "member-down"

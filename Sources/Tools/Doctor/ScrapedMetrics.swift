@@ -48,6 +48,8 @@ package struct ScrapedMetrics {
         case awaitedMembers = "etcd_swift_restore_awaited"
         case olderPeers = "etcd_swift_older_peers"
         case awaitsPromotion = "etcd_swift_awaits_promotion"
+        case promotionWaits = "etcd_swift_promotion_waits"
+        case rotation = "etcd_swift_ca_rotation"
         case waitsWithoutData = "etcd_swift_waits_without_data"
         case keptData = "etcd_swift_kept_data_bytes"
         case processManager = "etcd_swift_process_manager"

@@ -19,6 +19,7 @@ from etcdtest.waiting import until
 from test_drawn_commands import seeds
 
 COMMANDS = ["restore", "rebuild", "join", "join", "join", "restore-member", "put-back", "invite", "rotate start", "rotate finish"]
+COMMANDS += ["drop-links", "add-names", "certificate", "move", "move"]
 FAULTS = ["none", "none", "none", "pause", "reboot", "lose data", "lose disk"]
 
 
@@ -37,6 +38,8 @@ class Run:
     def __init__(self, site, seed):
         self.random, self.machines, self.told = random.Random(seed), site.found(3), []
         self.acknowledged, self.marks = collections.defaultdict(set), collections.defaultdict(set)
+        # What each machine's last `move` has asked for.
+        self.addresses = {}
         self.machines[0].admin("save", "backup.db")
 
     def report(self):
@@ -45,12 +48,17 @@ class Run:
     def begin(self, command, machine, other):
         kept = (machine.admin("kept", code=None).stdout.splitlines() or ["none"])[-1].partition(":")[0] if command == "put-back" else ""
         if command == "invite":
-            invitation = other.admin("invite", machine.name, machine.address, "--wait=2s", code=None).stdout
+            invitation = other.admin("invite", machine.name, machine.address, "--print", "--wait=2s", code=None).stdout
             (machine.folder / f"{machine.name}.invitation").write_text(invitation)
+        if command == "move" and (machine.data / "credentials").exists():
+            network, _, number = machine.address.rpartition(".")
+            self.addresses[machine] = f"{network}.{(int(number) + 10) % 250}"
         words = {
             "restore": ["restore", "backup.db"], "rebuild": ["restore", f"/members/{machine.name}"], "join": ["join"],
             "restore-member": ["restore-member", machine.name], "put-back": ["put-back", kept], "invite": ["join", f"{machine.name}.invitation"],
-            "rotate start": ["rotate-ca", "start"], "rotate finish": ["rotate-ca", "finish"]}[command]
+            "rotate start": ["rotate-ca", "start"], "rotate finish": ["rotate-ca", "finish"], "drop-links": ["rotate-ca", "drop-links"],
+            "add-names": ["add-names", f"name-{len(self.told)}.example"], "certificate": ["add-application", machine.name, "--root"],
+            "move": ["move", f"{machine.name}={self.addresses.get(machine, machine.address)}"]}[command]
         return machine.begin("etcd-admin", "--wait=8s", "--command-timeout=2s", *words)
 
     def step(self):
@@ -81,12 +89,23 @@ class Run:
         for machine in self.machines:
             machine.start()
         for machine, done in results.items():
+            if commands[machine] == "move" and done.returncode == 0:
+                machine.address = self.addresses[machine]
+                if self.random.random() < 0.7:
+                    self.tell_addresses()
+        for machine, done in results.items():
             assert done.returncode in (0, 1, 2, 128), self.report()
             if done.returncode == 0:
                 self.check_done(commands[machine], machine, before[machine], done.stdout)
         for machine, marks in self.marks.items():
             assert marks <= {path.name for path in machine.data.rglob("mark-*")}, self.report()
         self.write()
+
+    def tell_addresses(self):
+        for machine in self.machines:
+            for moved in self.addresses:
+                done = machine.admin("move", f"{moved.name}={moved.address}", code=None)
+                self.told.append(f"  {machine.name} follows {moved.name}: {done.returncode} {done.stderr}")
 
     def check_done(self, command, machine, before, printed):
         if command in ("restore", "rebuild"):
@@ -96,6 +115,11 @@ class Run:
         elif command == "rotate finish":
             holders = [one for one in self.machines if one.name in printed.partition(" now use")[0]]
             assert len({(one.data / "credentials/ca.pem").read_text() for one in holders}) == 1, self.report()
+        elif command == "add-names":
+            holders = [one for one in self.machines if one.name in printed.partition(" now have")[0]]
+            assert all(".example" in (one.data / "credentials/ca-keys.pem").read_text() for one in holders), self.report()
+        elif command == "move":
+            until(lambda: cluster_at(machine) or not (machine.data / "member/wal").exists() or not machine.start().is_running, self.report)
 
     def write(self):
         """Returns the machines that have acknowledged a write."""
@@ -112,6 +136,7 @@ class Run:
 
     def recover(self):
         """One round of what the guide advises. Returns whether all machines serve."""
+        self.tell_addresses()
         for machine in self.machines:
             machine.start()
         serving = self.write()

@@ -5,6 +5,7 @@ import socket
 import ssl
 import stat
 import subprocess
+import time
 
 import pytest
 
@@ -18,12 +19,6 @@ from etcdtest.waiting import throughout, until
 def site(tmp_path):
     with Machines(tmp_path) as made:
         yield made
-
-
-def from_outside(machine, *arguments, cacert="ca.pem", code=None):
-    """A client without the machine's credentials."""
-    where = [f"--endpoints=https://{machine.address}:2379", f"--cacert={cacert}", "--dial-timeout=20s" if code == 0 else "--dial-timeout=2s"]
-    return machine.run("etcdctl", *where, *arguments, code=code, ETCD_DATA_DIR="/nonexistent")
 
 
 def openssl(*arguments, text=""):
@@ -55,8 +50,8 @@ def status(machine, identity, method, path):
 def test_a_founded_cluster_needs_tls_and_a_login_and_keeps_its_secrets(site, tmp_path):
     [m1] = site.found(1)
     password = (tmp_path / "root.password").read_text().strip()
-    assert "user name is empty" in from_outside(m1, "get", "key", code=1).stderr
-    assert "first" in from_outside(m1, f"--user=root:{password}", "get", "key", code=0).stdout
+    assert "user name is empty" in m1.as_client("get", "key", code=1).stderr
+    assert "first" in m1.as_client(f"--user=root:{password}", "get", "key").stdout
     assert not m1.accepts(f"--endpoints=http://{m1.address}:2379", "get", "key")
     m1.admin("save", "backup.db")
     until(lambda: not (m1.data / "credentials/founding").exists(), m1.log)
@@ -71,7 +66,7 @@ def test_a_founded_cluster_needs_tls_and_a_login_and_keeps_its_secrets(site, tmp
     m1.run("etcdctl", "user", "passwd", "root", "--interactive=false", text="changed\n")
     m1.stop()
     assert m1.start().value("key") == "first"
-    from_outside(m1, "--user=root:changed", "get", "key", code=0)
+    m1.as_client("--user=root:changed", "get", "key")
     m1.run("etcd-backup", "--once", "--to=backups")
 
 
@@ -100,7 +95,9 @@ def test_the_second_member_waits_for_the_third_and_a_learner_stays_one(site):
     m4.join(invitations[2])
     for learner in (m2, m4):
         learner.start().await_line("ready to serve client requests")
-    assert "awaiting-voter" in m1.run("etcdctl", "doctor", "--observe=500ms", code=1).stdout
+    m2.await_line("a third member has to catch up first")
+    assert "until a third member has caught up" in m1.run("etcdctl", "doctor", "--observe=500ms", code=1).stdout
+    assert m2.ctl("put", "through", "learner") == "OK" and m2.voters() == ["m1"] and m2.ctl("user", "list") == "root"
     throughout(1.5, lambda: m1.voters() == ["m1"], m2.log)
     m3.start().await_line("this machine has no member yet")
     m3.join(invitations[1])
@@ -131,7 +128,7 @@ def test_an_invitation_opens_one_page_until_its_member_has_started(site, tmp_pat
         assert status(m1, identity, method, path) == 403, path
     for other in (None, m1.data / "credentials/root.pem", m1.data / "credentials/member.pem"):
         assert status(m1, other, "POST", "/machine/join") in (0, 403)
-    assert from_outside(m1, f"--cert={identity}", f"--key={identity}", "get", "key").returncode
+    assert m1.as_client(f"--cert={identity}", f"--key={identity}", "get", "key", code=None).returncode
     assert "no complete invitation" in m4.join(invitation[:-300], code=128).stderr
 
     m4.join(invitation)
@@ -163,8 +160,8 @@ def test_an_application_gets_its_prefix_and_nothing_else(site, tmp_path):
     password = (tmp_path / "patroni/password").read_text().strip()
     m1.admin("add-application", "patroni", "/service/")
     assert stat.S_IMODE((tmp_path / "patroni/password").stat().st_mode) == 0o600
-    from_outside(m1, f"--user=patroni:{password}", "put", "/service/a", "1", cacert="patroni/ca.pem", code=0)
-    assert "permission denied" in from_outside(m1, f"--user=patroni:{password}", "get", "key", cacert="patroni/ca.pem", code=1).stderr
+    m1.as_client(f"--user=patroni:{password}", "put", "/service/a", "1", cacert="patroni/ca.pem")
+    assert "permission denied" in m1.as_client(f"--user=patroni:{password}", "get", "key", cacert="patroni/ca.pem", code=1).stderr
     (tmp_path / "patroni/password").unlink()
     assert "does not have its password" in m1.admin("add-application", "patroni", "/other/", code=1).stderr
 
@@ -202,14 +199,14 @@ def test_a_rotation_keeps_applications_working_and_distrusts_a_removed_machine(s
         assert (tmp_path / "ca.pem").read_text().count("BEGIN") == 2
         assert "being rotated" in m1.admin("invite", "m4", m4.address, code=1).stderr
         for cacert in ("old.pem", "ca.pem"):
-            from_outside(m3, login, "put", "key", "during", cacert=cacert, code=0)
+            m3.as_client(login, "put", "key", "during", cacert=cacert)
         m3.admin("rotate-ca", "finish")
         assert ask(held, "GET", "/members") == 0
         assert (tmp_path / "ca.pem").read_text().count("BEGIN") == 1
     assert status(m2, stolen, "GET", "/members") == 0
     assert not m4.accepts(f"--endpoints=https://{m1.address}:2379", "--insecure-skip-tls-verify", "get", "key")
     for machine in (m1, m2, m3):
-        from_outside(machine, login, "put", "key", "after", code=0)
+        machine.as_client(login, "put", "key", "after")
         assert machine.log().count("starting etcd") == 1
 
     m1.run("etcdctl", "user", "passwd", "root", "--interactive=false", text="changed\n")
@@ -240,3 +237,64 @@ def test_joining_another_cluster_shows_what_the_running_member_has(site):
     for key in "abc":
         m2.start().ctl("put", key, "1")
     assert "m2 has revision 4 and 3 keys. The inviting cluster has revision 2 and 1 key" in m2.join(m1.invite(m2), code=128).stderr
+
+
+def in_shell(machine, command):
+    variables = machine.variables | {"PATH": f"{machine.programs}:{machine.variables['PATH']}"}
+    return subprocess.run(["sh", "-c", "umask 022; " + command], cwd=machine.folder, env=variables, capture_output=True, text=True)
+
+
+def test_an_invitation_is_a_private_file_and_a_script_that_redirects_works_or_is_told(site, tmp_path):
+    [m1], m2 = site.found(1), site.machine(2)
+    file, inviting = tmp_path / "m2.invitation", f"etcd-admin invite m2 {m2.address}"
+    # Compose and ssh give the command a pipe.
+    for command in (inviting, f"rm m2.invitation; {inviting} > m2.invitation", f"rm m2.invitation; : > m2.invitation; {inviting} | cat > other"):
+        done = in_shell(m1, command)
+        assert done.returncode == 0 and "is in m2.invitation." in done.stderr and "PRIVATE KEY" not in done.stdout
+        assert stat.S_IMODE(file.stat().st_mode) == 0o600 and "PRIVATE KEY" in file.read_text()
+    assert "needs --print" in m2.admin("join", "other", code=128).stderr
+    refused = in_shell(m1, f"{inviting} > other")
+    assert refused.returncode == 128 and "add --print" in refused.stderr
+    assert in_shell(m1, f"{inviting} --print > other").returncode == 0 and stat.S_IMODE((tmp_path / "other").stat().st_mode) == 0o600
+    file.write_text("notes")
+    assert "m2.invitation.1" in in_shell(m1, inviting).stderr and file.read_text() == "notes"
+    m2.admin("join", "m2.invitation.1")
+
+
+def test_put_back_returns_to_the_credentials_that_join_has_kept(site, tmp_path):
+    [m1], m2 = site.found(1), site.machine(2)
+    m2.admin("init", m2.name, m2.address)
+    m2.start().ctl("put", "/app/a", "mine")
+    m2.admin("add-application", "app", "/app/")
+    keys = m2.data / "credentials/ca-keys.pem"
+    own = keys.read_text()
+    kept = re.search(r"cluster-\w+", m2.join(m1.invite(m2), "--yes").stdout)[0]
+    assert m2.value("key") == "first"
+    other = re.search(r"kept as (\S+):", m2.admin("put-back", kept).stdout)[1]
+    assert m2.value("/app/a") == "mine" and keys.read_text() == own
+    m2.as_client("--user=app:" + (tmp_path / "app/password").read_text().strip(), "get", "/app/a", cacert="app/ca.pem")
+    m2.admin("put-back", other)
+    assert m2.value("key") == "first"
+    m2.admin("put-back", kept)
+    m2.lose("member")
+    m1.admin("remove", "m2")
+    assert "has the key of another CA" in m2.join(m1.invite(m2), code=128).stderr and keys.read_text() == own
+
+
+def test_a_certificate_that_is_not_valid_yet_is_replaced_by_one_that_is_valid_by_both_clocks(site, tmp_path):
+    """So it looks to a member that boots with a clock that is behind."""
+    [m1] = site.found(1)
+    m1.stop()
+    folder, year = m1.data / "credentials", time.gmtime().tm_year + 2
+    key = re.search(r"(?s)-----BEGIN EC PRIVATE.*", (folder / "member.pem").read_text())[0]
+    request = openssl("x509", "-x509toreq", "-in", folder / "member.pem", "-key", folder / "member.pem").stdout
+    (tmp_path / "index").touch()
+    settings = f"[ca] default_ca=a [a] database={tmp_path}/index serial={tmp_path}/serial policy=p default_md=sha256 [p] commonName=supplied"
+    (tmp_path / "ca.cnf").write_text(settings.replace(" ", "\n"))
+    signer = ["-config", tmp_path / "ca.cnf", "-cert", folder / "ca.pem", "-keyfile", folder / "ca-keys.pem", "-outdir", tmp_path, "-create_serial"]
+    dates = ["-startdate", f"{year}0101000000Z", "-enddate", f"{year + 1}0101000000Z"]
+    future = openssl("ca", "-batch", "-notext", *signer, *dates, "-in", "/dev/stdin", text=request)
+    assert future.returncode == 0, future.stderr
+    (folder / "member.pem").write_text(future.stdout + key)
+    assert m1.start().value("key") == "first"
+    assert f"Jan  1 00:00:00 {year + 1}" in openssl("x509", "-in", folder / "member.pem", "-noout", "-enddate").stdout

@@ -18,12 +18,14 @@ class Machine:
         self.name, self.address, self.programs, self.folder = name, address, site.programs, site.folder
         self.data, self.log_path = site.folder / name, site.folder / f"{name}.log"
         self.process: subprocess.Popen | None = None
+        # Goes before each command, to run it in a network namespace.
+        self.prefix: list[str] = []
         self.variables = {"PATH": os.environ["PATH"], "ETCD_DATA_DIR": str(self.data), "ETCD_JOIN_WHEN_ADDED": "true", "ETCD_BCRYPT_COST": "4"}
 
     def begin(self, program: str, *arguments, **variables: str) -> subprocess.Popen:
         return subprocess.Popen(
-            [self.programs / program, *map(str, arguments)], cwd=self.folder, env=self.variables | variables, text=True, stdin=subprocess.PIPE,
-            stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+            [*self.prefix, self.programs / program, *map(str, arguments)], cwd=self.folder, env=self.variables | variables, text=True,
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
 
     def run(self, program: str, *arguments, code: int | None = 0, text: str = "", **variables: str) -> subprocess.CompletedProcess:
         return finish(self.begin(program, *arguments, **variables), code, text)
@@ -38,6 +40,16 @@ class Machine:
     def accepts(self, *arguments) -> bool:
         return self.run("etcdctl", "--command-timeout=1s", "--dial-timeout=1s", *arguments, code=None).returncode == 0
 
+    def as_client(self, *arguments, at: str = "", cacert="ca.pem", code: int | None = 0, program="etcdctl") -> subprocess.CompletedProcess:
+        """Calls this member without the machine's credentials. `at` is another host or port."""
+        where = [f"--endpoints=https://{at or self.address + ':2379'}", f"--cacert={cacert}", f"--dial-timeout={20 if code == 0 else 2}s"]
+        limit = [] if code == 0 else ["--command-timeout=2s"]
+        return self.run(program, *where, *limit, *arguments, code=code, ETCD_DATA_DIR="/nonexistent")
+
+    @property
+    def root_login(self) -> str:
+        return "--user=root:" + (self.folder / "root.password").read_text().strip()
+
     def value(self, key: str) -> str:
         return self.ctl("get", key, "--print-value-only")
 
@@ -51,7 +63,8 @@ class Machine:
         return f"{json.loads(self.ctl('endpoint', 'status', '-w', 'json'))[0]['Status']['header']['cluster_id']:x}"
 
     def invite(self, other: "Machine", *flags: str) -> str:
-        return self.admin("invite", other.name, other.address, *flags).stdout
+        printing = [] if self.programs == paths.EARLIER.parent else ["--print"]
+        return self.admin("invite", other.name, other.address, *printing, *flags).stdout
 
     def join(self, invitation: str, *flags: str, code: int | None = 0) -> subprocess.CompletedProcess:
         return self.admin("join", "-", *flags, text=invitation, code=code)
@@ -64,7 +77,8 @@ class Machine:
         """Does nothing if the member runs."""
         if not self.is_running:
             with self.log_path.open("a") as log:
-                self.process = subprocess.Popen([self.programs / "etcd"], env=self.variables, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+                command = [*self.prefix, self.programs / "etcd"]
+                self.process = subprocess.Popen(command, env=self.variables, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         return self
 
     def send(self, number: int) -> None:

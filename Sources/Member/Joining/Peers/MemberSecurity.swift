@@ -104,15 +104,18 @@ package struct MemberSecurity {
         return identity
     }
 
+    package static func registerExpiry(of name: String, in registry: MetricsRegistry, _ seconds: @escaping @Sendable () -> Double) {
+        registry.sampled(
+            "etcd_swift_tls_certificate_expiry_seconds", help: "Seconds until the certificate in use expires; negative once it has expired.",
+            labels: [("certificate", name)], seconds)
+    }
+
     /// Shows when each certificate expires, and whether files were changed to something that cannot be used.
     package func register(in registry: MetricsRegistry) {
         let all: [(String, TLSCredentials?)] = [("client", clients), ("peer", peers), ("peer-client", dialing)]
         for (name, credentials) in all {
             guard let credentials, credentials.hasIdentity else { continue }
-            registry.sampled(
-                "etcd_swift_tls_certificate_expiry_seconds", help: "Seconds until the certificate in use expires; negative once it has expired.",
-                labels: [("certificate", name)]
-            ) { (credentials.daysUntilExpiry ?? 0) * 86_400 }
+            Self.registerExpiry(of: name, in: registry) { (credentials.daysUntilExpiry ?? 0) * 86_400 }
             registry.sampled(
                 "etcd_swift_tls_files_rejected",
                 help: "1 while changed TLS files cannot be used and the previous files remain in use, 0 otherwise.",

@@ -40,6 +40,7 @@ package final class MemberStart {
 
     /// Returns when the member may lock its data directory. In a pod, the result has the settings that the pod's agent has chosen.
     package func prepare() throws(StartError) -> MemberStart {
+        if let advice = flags.lostAddressAdvice { throw StartError(advice) }
         // The machine may have been switched off for longer than a certificate lasts.
         if !RestoreMarks(flags.dataDirectory).isStopRequested { flags.credentials?.renew(logging: logger) }
         defer { standIn.take()?.stop() }

@@ -1,6 +1,7 @@
 import Console
 import EtcdBase
 import EtcdHTTP
+import EtcdNetwork
 import EtcdSystem
 import EtcdWire
 import Gateway
@@ -25,6 +26,9 @@ final class ClientLoop: TurnHandler, HTTPServerDelegate {
         /// End all streams, let running calls finish until the deadline, then report `drained`.
         case drain(until: Instant)
         case stop
+        /// A listener that was opened after the start.
+        case serve(Listener, failed: @Sendable (SystemError) -> Void)
+        case stopServing(Listener)
     }
 
     let loop: EventLoop
@@ -44,6 +48,8 @@ final class ClientLoop: TurnHandler, HTTPServerDelegate {
     let coordinated: CoordinatedCalls
     let pageQuestions: PageQuestions
 
+    /// The loops that share this one's connections.
+    var otherSeats: [ServerSeat] = []
     var slowLog: SlowLog
     /// The status that the open streams have been told.
     private var service: ServiceStatus = .starting
@@ -134,6 +140,9 @@ final class ClientLoop: TurnHandler, HTTPServerDelegate {
             endStreams()
             server.beginDrain(deadline: deadline)
         case .stop: loop.stop()
+        case .serve(let listener, let failed):
+            do throws(SystemError) { try server.serve(listener, with: otherSeats) } catch { failed(error) }
+        case .stopServing(let listener): server.stopServing(listener)
         }
     }
 

@@ -55,7 +55,8 @@ extension ReplicaConfiguration {
         if flags.settings?.hasDefault("initial-cluster") == false {
             for founder in flags.initialCluster { stated.members[founder.name] = founder.peerURLs.map(\.text) }
         }
-        statedMembership = stated
+        // After `etcd-admin move`, the member corrects its URL itself.
+        statedMembership = flags.credentials?.moves.isEmpty == false ? nil : stated
         (site, neverLeads) = (flags.site, flags.neverLeads)
         spareAfter = flags.spareAfter
         leaderPriority = flags.leaderPriority

@@ -5,6 +5,7 @@ import EtcdSystem
 import EtcdWire
 import Histories
 import Joining
+import MemberFlags
 import MemberPages
 import Membership
 import Peer
@@ -17,6 +18,8 @@ enum PeerWork: Sendable {
     case snapshot(SendSnapshotEffect)
     case calls([PeerCall])
     case peers(PeerList)
+    /// The addresses at which to dial members instead of their stored ones.
+    case moves([MemberID: String])
     case page(UInt64, PeerAnswer)
     case stop
 }
@@ -44,6 +47,9 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
     private var isReceivingDatabase = false
     let databaseCheck: DatabaseCheck
     var agent: MachineAgent?
+
+    private var listed: PeerList?
+    private var moves: [MemberID: String] = [:]
 
     private var arrived: [Message] = []
     private var posted: [Message] = []
@@ -115,7 +121,11 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
                 keeper.giveUp()
                 directories.forget(peers.removed)
                 lostPeers.subtract(peers.removed)
-                transport.update(peers)
+                listed = peers
+                dialListed()
+            case .moves(let addresses):
+                moves = addresses
+                dialListed()
             case .page(let token, let answer): transport.answer(page: token, answer)
             case .stop: loop.stop()
             }
@@ -125,6 +135,15 @@ final class PeerThread: PeerTransportDelegate, TurnHandler {
         for batch in drainedAnswers { deliver(batch) }
         drainedAnswers.removeAll(keepingCapacity: true)
         handOver()
+    }
+
+    private func dialListed() {
+        guard var list = listed else { return }
+        for (place, member) in list.members.enumerated() {
+            guard let address = moves[member.id], let stored = try? member.peerURLs.first.map(TransportURL.init) else { continue }
+            list.members[place].peerURLs = [stored.at(address).text]
+        }
+        transport.update(list)
     }
 
     private func send(_ snapshot: SendSnapshotEffect) {

@@ -1,4 +1,7 @@
 import CommandLine
+import EtcdBase
+import EtcdNetwork
+import EtcdSystem
 
 /// The settings of a member that `etcd-admin init` or `join` sets up.
 extension EtcdConfiguration {
@@ -17,9 +20,25 @@ extension EtcdConfiguration {
 
     mutating func take(_ found: MachineCredentials) {
         credentials = found
+        credentials?.advertisedHosts = (advertiseClientURLs + advertisePeerURLs).filter { !$0.isUnix }.map(\.host)
+        found.settings.declarePublicHost()
         awaitsSetup = true
         (initialCluster, initialClusterState, discovery) = (found.members, .existing, nil)
         clientSecurity.hasOwnAuthority = clientSecurity.authoritiesFile == found.authoritiesFile
         peerSecurity.hasOwnAuthority = peerSecurity.authoritiesFile == found.authoritiesFile
+        guard clientSecurity.hasOwnAuthority, !clientSecurity.requiresClientCertificate else { return }
+        clientSecurity.requiresClientCertificate = found.settings.shared.demandsCertificate
+        clientSecurity.unitOfUsers = found.settings.shared.ignoresForeignLogins ? MachineCredentials.unitOfUsers : nil
+    }
+
+    /// Names the command for a member of `etcd-admin` whose machine no longer has its address. Nil otherwise.
+    package var lostAddressAdvice: String? {
+        guard let own = credentials?.settings, listenPeerURLs.contains(where: { $0.host == own.boundAddress.hostText }),
+            own.boundAddress.isOfOtherMachine
+        else { return nil }
+        let admin = ComposeEnvironment()?.adminCommand ?? "etcd-admin"
+        return
+            "\(own.boundAddress.hostText) is not an address of this machine. If the address has changed, run `\(admin) move \(own.name)=NEW_ADDRESS` "
+            + "on every member's machine, with NAME=ADDRESS for each member that has moved"
     }
 }

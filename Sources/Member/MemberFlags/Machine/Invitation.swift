@@ -3,7 +3,7 @@ import EtcdBase
 import EtcdNetwork
 import EtcdSystem
 
-/// What `etcd-admin invite` prints and `etcd-admin join` reads: the members' addresses, the CA's certificate, and a certificate with its key.
+/// What `etcd-admin invite` writes and `etcd-admin join` reads: the members' addresses, the CA's certificate, and a certificate with its key.
 package struct Invitation: Sendable {
     /// What the certificate permits. It is written in the certificate's subject and hosts, so the CA's signature covers it.
     package struct Terms: Sendable, Equatable {
@@ -37,8 +37,6 @@ package struct Invitation: Sendable {
     private let certificate: KeyedCertificate
 
     package static let seconds: Int = 3600
-    /// The page of the peer port that answers an invitation.
-    package static let path: String = "/machine/join"
     private static let prefix: String = "etcd invitation "
 
     package static func isInvitation(_ owner: CertificateOwner) -> Bool { owner.commonName.hasPrefix(prefix) }
@@ -49,7 +47,7 @@ package struct Invitation: Sendable {
         // A connection to any loopback address comes from 127.0.0.1.
         certificate = try signer.issue(
             name: Self.prefix + member.name, unit: "\(terms.cluster.hex) \(terms.replaced.hex) \(member.staysLearner ? "learner" : "voter")",
-            hosts: [member.address] + (member.isLoopback ? ["127.0.0.1"] : []), seconds: Self.seconds)
+            hosts: [member.address] + (member.isLoopback ? ["127.0.0.1"] : []), until: terms.issuedAt + Int64(Self.seconds))
     }
 
     /// `source` names the text in errors.
@@ -59,11 +57,14 @@ package struct Invitation: Sendable {
         let found: [KeyedCertificate] = (try? KeyedCertificate.all(in: lines, source: source)) ?? []
         guard found.count < 2 else { throw UsageError("\(source) has several invitations or keys; save one invitation in a file of its own") }
         let authority: PEMSection? = PEMSection.all(in: Array(lines.utf8)).first { $0.label == "CERTIFICATE" }
-        guard let certificate = found.first, let terms = Terms(certificate.owner), let authority, authority.text != certificate.certificateText,
+        guard let certificate = found.first, var terms = Terms(certificate.owner), let authority, authority.text != certificate.certificateText,
             let urls = try? TransportURL.list([String: String](labelledIn: lines)["members"] ?? ""), !urls.isEmpty, urls.allSatisfy(\.isTLS)
         else {
-            throw UsageError("\(source) is no complete invitation. To get one, run on a member's machine: etcd-admin invite NAME ADDRESS > FILE")
+            throw UsageError(
+                "\(source) is no complete invitation. On a member's machine, `etcd-admin invite NAME ADDRESS` writes one to the file NAME.invitation. "
+                    + "For a pipe or a redirection, that command needs --print")
         }
+        terms.member.shared = try SharedMachineSettings(text: lines, source: source)
         (self.terms, peerURLs, self.authority, self.certificate) = (terms, urls, authority.text, certificate)
     }
 
@@ -74,7 +75,7 @@ package struct Invitation: Sendable {
         """
         An invitation for \(terms.member.name) at \(terms.member.address). Keep it secret. It is valid until \(expiry).
         members: \(peerURLs.map(\.text).joined(separator: ","))
-        \(authority)\(certificate.text)
+        \(terms.member.shared.text)\(authority)\(certificate.text)
         """
     }
 

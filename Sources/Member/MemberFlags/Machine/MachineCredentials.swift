@@ -5,20 +5,25 @@ import EtcdSystem
 
 /// The folder `credentials` in a data directory, which `etcd-admin init` or `join` has made (docs/reference/machines-details.md).
 ///
-/// It lies beside `member`, so no restore changes it. After its creation only the member writes there.
+/// It lies beside `member`, so no restore changes it. After its creation, only the member and `etcd-admin move` write there.
 package struct MachineCredentials: Sendable, Equatable {
     package let path: String
-    package let settings: MachineSettings
+    package private(set) var settings: MachineSettings
+    /// The hosts of the URLs that the running member advertises. The user's own settings may add some.
+    var advertisedHosts: [String] = []
 
     /// The common name of a member's certificate begins with this, so that it is not taken for a user's name.
     package static let memberPrefix: String = "etcd member "
-    private static let certificateSeconds: Int = 365 * 86_400
+    /// The organizational unit of the certificates that `etcd-admin` issues to users.
+    package static let unitOfUsers: String = "etcd user"
+    private static let certificateSeconds: Int64 = 365 * 86_400
 
     package static func path(in dataDirectory: String) -> String { dataDirectory + "/credentials" }
 
     private var settingsFile: String { path + "/settings" }
     private var membersFile: String { path + "/members" }
-    private var keysFile: String { path + "/ca-keys.pem" }
+    private var movesFile: String { path + "/moves" }
+    package var keysFile: String { path + "/ca-keys.pem" }
     package var authoritiesFile: String { path + "/ca.pem" }
     package var memberFile: String { path + "/member.pem" }
     /// With this certificate, the machine's tools log in as root.
@@ -46,7 +51,7 @@ package struct MachineCredentials: Sendable, Equatable {
     }
 
     private func write(_ text: String, to file: String) throws(FileError) {
-        if (try? Files.read(file).string) != text { try Files.replace(file, with: Bytes(text)) }
+        if (try? Files.read(file).string) != text { try Files.replace(file, with: Bytes(text), givingTo: Files.owner(of: path)) }
     }
 
     package func noteFounding(rootPassword: String) throws(FileError) { try write(rootPassword, to: foundingFile) }
@@ -56,7 +61,9 @@ package struct MachineCredentials: Sendable, Equatable {
     /// As this member has last known them. With them, a machine that has lost its data still finds its cluster.
     package var members: [EtcdConfiguration.Member] {
         let fields: [String: String] = .init(labelledIn: (try? Files.read(membersFile, bytesMax: 1 << 20).string) ?? "")
-        var urls: [String: TransportURL] = fields.compactMapValues { try? TransportURL($0) }.filter { $0.value != settings.peerURL }
+        var urls = fields.compactMapValues { try? TransportURL($0) }
+        for (name, address) in moves { urls[name] = urls[name]?.at(address) }
+        urls = urls.filter { $0.value != settings.peerURL }
         urls[settings.name] = settings.peerURL
         return urls.ordered { $0.key < $1.key }.map { EtcdConfiguration.Member(name: $0.key, peerURLs: [$0.value]) }
     }
@@ -66,6 +73,20 @@ package struct MachineCredentials: Sendable, Equatable {
         try write(named.map { "\($0.name): \($0.peerURLs[0].text)\n" }.ordered().joined(), to: membersFile)
     }
 
+    /// The new addresses of members, by their names, until the cluster has stored them.
+    package var moves: [String: String] {
+        guard Files.stamp(movesFile) != nil else { return [:] }
+        return [String: String](labelledIn: (try? Files.read(movesFile, bytesMax: 1 << 20).string) ?? "").compactMapValues(MachineSettings.host)
+    }
+
+    package func store(moves: [String: String]) throws(FileError) {
+        guard !moves.isEmpty else { return try Files.removeTree(movesFile) }
+        try write(moves.map { "\($0): \($1)\n" }.ordered().joined(), to: movesFile)
+    }
+
+    /// A running member starts again if its address is another one.
+    package func store(_ moved: MachineSettings) throws(FileError) { try write(moved.text, to: settingsFile) }
+
     // MARK: Certificates
 
     package func authorities() throws -> MachineAuthorities {
@@ -73,31 +94,60 @@ package struct MachineCredentials: Sendable, Equatable {
     }
 
     package func store(_ authorities: MachineAuthorities) throws {
-        try write(authorities.text, to: keysFile)
+        try write(settings.shared.text + authorities.text, to: keysFile)
         try renew()
     }
 
-    /// Changes whenever one of the files with certificates does.
-    package var stamps: [Files.Stamp?] { [keysFile, authoritiesFile, memberFile, rootFile].map(Files.stamp) }
+    /// Changes whenever the settings or one of the files with certificates do.
+    package var stamps: [Files.Stamp?] { [settingsFile, keysFile, authoritiesFile, memberFile, rootFile].map(Files.stamp) }
 
-    /// Replaces each certificate that is missing, damaged, of another CA or about to expire. Returns the files that it has replaced.
+    private func hosts(_ authorities: MachineAuthorities) -> [String] {
+        let further = authorities.names.filter { $0.member ?? settings.name == settings.name }.map(\.host)
+        let own = [settings.address, settings.boundAddress.hostText] + settings.clientURLs.map(\.host) + advertisedHosts
+        return own.compactMap(MachineSettings.host) + ["127.0.0.1", "localhost"] + settings.keptHosts + further
+    }
+
+    /// Why the others would reject the certificate that this member would get, for example because the CA restricts names. Nil if they would not.
+    package func fault(ofCertificateBy authorities: MachineAuthorities) throws(TLSError) -> String? {
+        let file = try CertificateFile("trial", texts: ["trial": trialCertificate(by: authorities).text])
+        return try authorities.signer.fault(ofMember: file).map { "the CA cannot sign a valid certificate for \(settings.name): \($0)" }
+    }
+
+    /// A member's certificate that is not stored.
+    private func trialCertificate(by authorities: MachineAuthorities) throws(TLSError) -> KeyedCertificate {
+        let end = Clock.wallNanoseconds / 1_000_000_000 + 3600
+        return try authorities.signer.issue(name: Self.memberPrefix + settings.name, hosts: hosts(authorities), until: end)
+    }
+
+    /// Like `peerTLS`, for a member that does not run with these settings yet.
+    package func peerTLS(after moved: MachineSettings) throws -> TLSSettings {
+        var (tls, changed) = (peerTLS, self)
+        changed.settings = moved
+        tls.texts[memberFile] = try changed.trialCertificate(by: authorities()).text
+        return tls
+    }
+
+    /// Replaces each certificate that is missing, damaged, of another CA, for other hosts or about to expire. Returns the files that it has replaced.
     @discardableResult
     package func renew() throws -> [String] {
-        let authorities: MachineAuthorities = try authorities()
+        let authorities = try authorities()
         try write(authorities.certificatesText, to: authoritiesFile)
-        let wanted: [(file: String, name: String, hosts: [String])] = [
-            (memberFile, Self.memberPrefix + settings.name, [settings.address, "127.0.0.1", "localhost"]), (rootFile, "root", []),
-        ]
-        let due: [(file: String, name: String, hosts: [String])] = wanted.filter { file, _, hosts in
-            guard let present = try? KeyedCertificate.all(in: Files.read(file).string, source: file).first else { return true }
-            let isCurrent: Bool = present.secondsLeft > CertificateAuthority.renewalDays * 86_400 && present.isSigned(by: authorities.signer)
-            // A longer validity shows that the clock was ahead, so the certificate may not be valid yet.
-            return !isCurrent || present.secondsLeft > Self.certificateSeconds + 3600 || Set(present.owner.hosts) != Set(hosts)
+        let (signer, now) = (authorities.signer, Clock.wallNanoseconds / 1_000_000_000)
+        func renews(_ file: String, name: String, unit: String?, hosts: [String], links: [AuthorityLink]) throws -> Bool {
+            var certificate = try? KeyedCertificate.all(in: Files.read(file).string, source: file).first
+            let owner = certificate?.owner
+            let isInTime = owner.map { $0.notBefore <= now && $0.notAfter - now > CertificateAuthority.renewalDays * 86_400 } ?? false
+            let isDue = !isInTime || certificate?.isSigned(by: signer) != true || Set(owner?.hosts ?? []) != Set(hosts)
+            // If a certificate is not valid yet, the clock is wrong now or was wrong then. Its successor is valid by both clocks.
+            let end = max(now + Self.certificateSeconds, owner.flatMap { $0.notBefore > now ? $0.notAfter : nil } ?? 0)
+            if isDue { certificate = try signer.issue(name: name, unit: unit, hosts: hosts, until: end) }
+            try write((certificate?.text ?? "") + links.map(\.text).joined(), to: file)
+            return isDue
         }
-        for (file, name, hosts) in due {
-            try write(authorities.signer.issue(name: name, hosts: hosts, seconds: Self.certificateSeconds).text, to: file)
-        }
-        return due.map(\.file)
+        let links = authorities.links(from: signer)
+        let isMemberNew = try renews(memberFile, name: Self.memberPrefix + settings.name, unit: nil, hosts: hosts(authorities), links: links)
+        let isRootNew = try renews(rootFile, name: "root", unit: Self.unitOfUsers, hosts: [], links: [])
+        return (isMemberNew ? [memberFile] : []) + (isRootNew ? [rootFile] : [])
     }
 
     /// For connections to the peer ports of the other members.

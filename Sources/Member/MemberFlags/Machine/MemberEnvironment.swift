@@ -31,10 +31,16 @@ package struct LocalLogin {
     package init?(endpoints given: [String]) {
         guard let directory = (try? MemberEnvironment())?.dataDirectory, let credentials = try? MachineCredentials(in: directory) else { return nil }
         let own: MachineSettings = credentials.settings
-        let hosts: [String] = [own.address] + credentials.members.flatMap(\.peerURLs).map(\.host).filter { $0 != own.address }
-        let known: [String] = (hosts + ["127.0.0.1", "localhost"]).flatMap { [own.clientURL(at: $0), HostAndPort($0, 2379).description] }
-        guard given.allSatisfy({ known.contains($0.withoutOuterWhitespace) }) else { return nil }
-        endpoints = hosts.map(own.clientURL(at:))
+        let others = credentials.members.filter { $0.name != own.name }.flatMap(\.peerURLs).map { own.clientURL(at: $0.host) }
+        if !given.isEmpty {
+            let further = ((try? credentials.authorities())?.names ?? []).map(\.host).filter { !$0.hasPrefix("*") }
+            let aliases = ["127.0.0.1", "localhost", own.address, own.boundAddress.hostText] + further
+            let known = (own.clientURLs + others + aliases.map(own.clientURL(at:))).flatMap { [$0.text, $0.address] }
+            guard given.allSatisfy({ known.contains($0.withoutOuterWhitespace) }) else { return nil }
+        }
+        own.declarePublicHost()
+        // A service reads its endpoints once, and the last one still works after a change of all addresses.
+        endpoints = ([own.clientURLs[0]] + others + (own.loopbackClientURL.map { [$0] } ?? [])).map(\.text)
         files = own.isInsecure ? nil : (credentials.authoritiesFile, credentials.rootFile)
     }
 }

@@ -12,6 +12,8 @@ package struct TransportSecurity: Sendable, Equatable {
     /// The files are those that `etcd-admin` has made. A client then needs no certificate unless one is required, and one that it shows names
     /// its user. See also `TLSSettings.namesOwner`.
     package var hasOwnAuthority: Bool = false
+    /// See `TLSSettings.unitOfUsers`.
+    package var unitOfUsers: String?
     package var allowedNames: [String] = []
     package var allowedHosts: [String] = []
     /// See `TLSSettings.clientAuthoritiesFile`.
@@ -35,6 +37,7 @@ package struct TransportSecurity: Sendable, Equatable {
         setRules(&settings)
         settings.checksClientAddress = checksClientAddress
         settings.namesUsers = requiresClientCertificate || hasOwnAuthority
+        settings.unitOfUsers = unitOfUsers
         settings.admitsAnonymous = hasOwnAuthority && !requiresClientCertificate
         return settings
     }

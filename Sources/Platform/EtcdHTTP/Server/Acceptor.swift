@@ -6,7 +6,7 @@ import Synchronization
 /// Accepts the connections of one listener and spreads them over servers. When these are full, `Occupant` says who makes room for a new one. Pauses
 /// when the process or the system has no descriptors left, instead of spinning: further connections then wait in the kernel.
 final class Acceptor: EventHandler, TimerHandler {
-    private let listener: Listener
+    let listener: Listener
     private let traffic: Traffic
     private unowned let server: HTTPServer
     /// The servers that take connections, this one's included.

@@ -234,6 +234,12 @@ package final class HTTPServer: TurnHandler, TimerHandler {
         acceptors.append(try Acceptor(listener, traffic, self, seats: [seat] + others))
     }
 
+    /// Accepts no more connections from `listener`. The open ones stay.
+    package func stopServing(_ listener: Listener) {
+        for acceptor in acceptors where acceptor.listener === listener { acceptor.cancel() }
+        acceptors.removeAll { $0.listener === listener }
+    }
+
     /// Takes over an accepted, non-blocking socket. `layer` is what its bytes pass through.
     package func adopt(_ descriptor: Int32, layer: (any ByteStreamLayer)? = nil) {
         assert(loop.isOwnedByThisThread)

@@ -34,7 +34,7 @@ package struct CertificateAuthority {
             try identity.write(
                 CertificateDraft(
                     subject: [("O", "etcd"), ("CN", "etcd authority")], hosts: [], days: days,
-                    extensions: CertificateDraft.ofAuthority, backdatedSeconds: backdatedSeconds), passphrase: try KeyPassphrase.first())
+                    extensions: CertificateDraft.ofAuthority(), backdatedSeconds: backdatedSeconds), passphrase: try KeyPassphrase.first())
         }
         OpenSSL.start()
         let (certificate, key) = try identity.read()

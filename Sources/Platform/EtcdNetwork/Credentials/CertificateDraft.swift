@@ -16,11 +16,16 @@ struct CertificateDraft {
     var strength = Strength.p256
     /// The validity begins this long ago, for machines whose clocks are behind.
     var backdatedSeconds: Int = 0
-    /// Of validity, in addition to `days`.
-    var seconds: Int = 0
+    /// In seconds since 1970. It replaces `days`.
+    var end: Int64?
+    /// A CA whose subject and key the certificate gets, instead of `subject` and a new key.
+    var twin: CertificateAuthority?
 
-    static var ofAuthority: [(kind: Int32, value: String)] {
-        [(NID_basic_constraints, "critical,CA:TRUE"), (NID_key_usage, "critical,keyCertSign,cRLSign"), (NID_subject_key_identifier, "hash")]
+    static func ofAuthority(intermediatesMax: Int? = nil) -> [(kind: Int32, value: String)] {
+        [
+            (NID_basic_constraints, "critical,CA:TRUE" + (intermediatesMax.map { ",pathlen:\($0)" } ?? "")),
+            (NID_key_usage, "critical,keyCertSign,cRLSign"), (NID_subject_key_identifier, "hash"),
+        ]
     }
 
     /// Members are servers and clients of each other.
@@ -28,13 +33,14 @@ struct CertificateDraft {
         [
             (NID_basic_constraints, "critical,CA:FALSE"), (NID_key_usage, "critical,digitalSignature"),
             (NID_ext_key_usage, isServer ? "serverAuth,clientAuth" : "clientAuth"),
-            (NID_subject_key_identifier, "hash"), (NID_authority_key_identifier, "keyid:always"),
+            (NID_subject_key_identifier, "hash"),
         ]
     }
 
     /// Signed by `issuer`; nil: by itself. Returns nil if the library has refused; it then has an error for that.
     func make(issuer: CertificateAuthority? = nil) -> (certificate: OpenSSLObject, key: OpenSSLObject)? {
-        guard let key = unsafe OpenSSLObject(copenssl_make_curve_key(strength == .p256 ? "P-256" : "P-521"), { unsafe EVP_PKEY_free($0) }),
+        let curve = strength == .p256 ? "P-256" : "P-521"
+        guard let key = unsafe twin?.key ?? OpenSSLObject(copenssl_make_curve_key(curve), { unsafe EVP_PKEY_free($0) }),
             let certificate = unsafe OpenSSLObject(X509_new(), { unsafe X509_free($0) })
         else { return nil }
         let made = unsafe certificate.pointer
@@ -56,14 +62,19 @@ struct CertificateDraft {
         let isNamed =
             unsafe X509_set_version(made, 2) == 1 && BN_to_ASN1_INTEGER(number.pointer, X509_get_serialNumber(made)) != nil
             && X509_gmtime_adj(X509_getm_notBefore(made), -backdatedSeconds) != nil
-            && X509_time_adj_ex(X509_getm_notAfter(made), days, seconds, nil) != nil
+            && (end.map { unsafe ASN1_TIME_set(X509_getm_notAfter(made), time_t($0)) != nil }
+                ?? (X509_time_adj_ex(X509_getm_notAfter(made), days, 0, nil) != nil))
             && subject.allSatisfy { unsafe X509_NAME_add_entry_by_txt(name, $0.field, COPENSSL_ASCII, $0.value, -1, -1, 0) == 1 }
             && X509_set_issuer_name(made, X509_get_subject_name(issuer)) == 1
         guard isNamed else { return false }
+        if let twin, unsafe X509_set_subject_name(made, X509_get_subject_name(twin.certificate.pointer)) != 1 { return false }
         var seen: Set<String> = []
         let names = hosts.filter { !$0.isEmpty && seen.insert($0).inserted }
             .map { host in SocketAddress(numericHost: host, port: 0).map { "IP:" + $0.hostText } ?? "DNS:" + host }
-        let all = extensions + (names.isEmpty ? [] : [(NID_subject_alt_name, names.joined(separator: ","))])
+        // A CA that another tool has made may have no key identifier.
+        let hasIdentifier = unsafe issuer != made && X509_get0_subject_key_id(issuer) != nil
+        let signer = hasIdentifier ? [(kind: NID_authority_key_identifier, value: "keyid:always")] : []
+        let all = extensions + signer + (names.isEmpty ? [] : [(NID_subject_alt_name, names.joined(separator: ","))])
         return all.allSatisfy { unsafe copenssl_add_extension(made, issuer, $0.kind, $0.value) == 1 }
     }
 

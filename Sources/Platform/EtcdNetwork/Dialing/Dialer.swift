@@ -49,7 +49,7 @@ package struct Dialer: Sendable {
     /// Refuses servers for which the user asked for TLS: nothing meant to be secret leaves in the clear.
     package static let plain = Dialer { target, loop throws(SystemError) in
         guard !target.isSecure else { throw SystemError("connect without TLS to https://", target.host, code: EPROTONOSUPPORT) }
-        return ByteStream(try Socket.connect(to: target.address, from: target.source), loop: loop)
+        return ByteStream(try Socket.connect(to: OwnPublicHost.address(for: target), from: target.source), loop: loop)
     }
 }
 
@@ -63,7 +63,7 @@ extension Dialer {
             guard target.isSecure else { return try Dialer.plain.connect(to: target, on: loop) }
             let context: TLSContext
             do throws(TLSError) { context = try credentials.current() } catch { throw SystemError("use TLS", error.description, code: EINVAL) }
-            let descriptor = try Socket.connect(to: target.address, from: target.source)
+            let descriptor = try Socket.connect(to: OwnPublicHost.address(for: target), from: target.source)
             do throws(SystemError) {
                 let layer = try TLSLayer(connecting: descriptor, to: target.host, application: application, context, loop: loop)
                 layer.onCertificates = onCertificates

@@ -103,11 +103,12 @@ package enum Files {
 
     /// Writes a small file with these contents to `path`, replacing an existing one. Durable on return; a crash leaves either the
     /// old or the new contents.
-    package static func replace(_ path: String, with contents: Bytes) throws(FileError) {
+    package static func replace(_ path: String, with contents: Bytes, givingTo owner: (user: uid_t, group: gid_t)? = nil) throws(FileError) {
         let temporary = path + ".new"
-        do {
+        do throws(FileError) {
             let file = try FileDescriptor(temporary, [.write, .create, .truncate])
             try file.write(contents.span, at: 0)
+            if let owner, owner.user != geteuid(), unsafe lchown(temporary, owner.user, owner.group) != 0 { throw FileError.last("chown", temporary) }
             try file.sync()
         } catch {
             try? remove(temporary)
@@ -115,6 +116,12 @@ package enum Files {
         }
         try rename(temporary, to: path)
         try syncDirectory(directory(of: path))
+    }
+
+    /// Nil if there is no such file.
+    package static func owner(of path: String) -> (user: uid_t, group: gid_t)? {
+        var status = stat()
+        return unsafe stat(path, &status) == 0 ? (status.st_uid, status.st_gid) : nil
     }
 
     /// `path`, with a number if there is such a file already.

@@ -2,7 +2,7 @@ import EtcdBase
 
 /// Certificates, keys and revocation lists from files. Every error names the file.
 package struct CertificateFile {
-    let path: String
+    package let path: String
     private let contents: Bytes
     private static let bytesMax = 16 << 20
 
@@ -40,7 +40,7 @@ package struct CertificateFile {
     /// The first certificate: that of the file's owner.
     package func leaf() throws(TLSError) -> Certificate { try read(certificates()[0], number: 1) }
 
-    func authorities() throws(TLSError) -> [Certificate] {
+    package func authorities() throws(TLSError) -> [Certificate] {
         try certificates().enumerated().map { entry throws(TLSError) in try read(entry.element, number: entry.offset + 1) }
     }
 

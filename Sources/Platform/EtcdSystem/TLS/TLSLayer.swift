@@ -250,7 +250,7 @@ package final class TLSLayer: ByteStreamLayer {
             end(isResumed ? "tls: the certificate has expired since the session began" : "tls: the certificate was not verified")
             return false
         }
-        peerName = certificate.commonName
+        if context.settings.unitOfUsers.map({ $0 == certificate.subject.unit }) ?? true { peerName = certificate.commonName }
         if context.settings.namesOwner { kept = certificate }
         openConnections = context.openConnections
         let intermediates = isResumed ? unsafe TicketChain.intermediates(ofResumed: session) : []

@@ -41,6 +41,8 @@ package struct TLSSettings: Sendable, Equatable {
     package var checksClientAddress = false
     /// A server: the common name in a client's certificate is the name of its user.
     package var namesUsers = false
+    /// With `namesUsers`: only a certificate with this organizational unit names a user. Nil: every certificate does.
+    package var unitOfUsers: String?
     /// A server that `verifiesPeer`: a client may also come without any certificate.
     package var admitsAnonymous: Bool = false
     /// A connection tells whose certificate the other side has shown (`ByteStream.certificateOwner`).

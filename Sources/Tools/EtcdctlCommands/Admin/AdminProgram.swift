@@ -28,9 +28,10 @@ package enum AdminProgram {
                     docker compose run --rm etcd-admin restore backup.db
                     """, persistentFlags: EtcdctlProgram.globalFlags + AdminContext.flags,
                 children: [
-                    ApplicationCommand.command, LearnerCommands.add, KeptCommands.discard, InitCommand.command, InviteCommand.command,
-                    JoinCommand.command, KeptCommands.list, LearnerCommands.promote, KeptCommands.putBack, MemberRemoval.command,
-                    ClusterRestore.command, MemberRestore.command, RotationCommand.command, SaveCommand.command, StartupCheck.command,
+                    ApplicationCommand.command, LearnerCommands.add, NameCommands.add, KeptCommands.discard, InitCommand.command,
+                    InviteCommand.command, JoinCommand.command, KeptCommands.list, MoveCommand.command, LearnerCommands.promote,
+                    KeptCommands.putBack, MemberRemoval.command, NameCommands.remove, ClusterRestore.command, MemberRestore.command,
+                    RotationCommand.command, SaveCommand.command, StartupCheck.command,
                 ]), style: .sections(version: Release.etcd, apiVersion: Release.api))
     }
 }

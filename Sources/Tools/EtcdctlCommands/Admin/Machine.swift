@@ -81,6 +81,16 @@ final class Machine {
     /// By address, because a member has no name before it has started.
     func isOwn(_ listed: Etcdserverpb.Member) -> Bool { settings.advertisePeerURLs.contains { listed.peerURLs.contains($0.text) } }
 
+    /// At the address that `move` has given it, if the cluster has not stored that yet.
+    func moved(_ listed: Etcdserverpb.Member) -> Etcdserverpb.Member {
+        guard let address = settings.credentials?.moves[listed.name], let url = try? listed.peerURLs.first.map(TransportURL.init) else {
+            return listed
+        }
+        var member = listed
+        member.peerURLs = [url.at(address).text]
+        return member
+    }
+
     /// The peer URLs of the initial members and of those in this member's log, and this member's own.
     var knownURLs: [TransportURL] {
         let logged: [String] = ((try? directories())?.loggedMembers ?? []).flatMap(\.peerURLs)

@@ -124,7 +124,7 @@ struct MachineRestore {
         var members = RestoredMembers(voters: machine.settings.initialCluster)
         var origin: String = machine.settings.credentials.map { $0.path + "/members" } ?? "ETCD_INITIAL_CLUSTER"
         if keepsCurrent, let listed = currentMembers(answers) {
-            let ordered: [Etcdserverpb.Member] = listed.ordered { described($0).name < described($1).name }
+            let ordered: [Etcdserverpb.Member] = listed.map(machine.moved).ordered { described($0).name < described($1).name }
             members = RestoredMembers(voters: ordered.filter { !$0.isLearner }.map(described), learners: ordered.filter(\.isLearner).map(described))
             origin = "the current cluster"
         } else if keepsCurrent {

@@ -55,6 +55,11 @@ final class PeerSurvey {
         get("/members/state", at: urls).compactMapValues { try? Sitepb.MemberState(decoding: $0.get().accepted().body.span) }
     }
 
+    /// The answers to `MachinePage.state`. A member without credentials, or of the release 1519238d, gives none.
+    func machineStates(at urls: [TransportURL]) -> [TransportURL: [String: String]] {
+        get(MachinePage.state.rawValue, at: urls).compactMapValues { try? [String: String](labelledIn: $0.get().accepted().body.string) }
+    }
+
     func send(_ method: String, _ path: String, body: Bytes? = nil, to url: TransportURL) -> RemoteAnswer.Outcome {
         HTTP1ClientRequest(method, ofPeer: path, body: body, timeout: .seconds(10)).ask(url, dialer: dialer)
     }

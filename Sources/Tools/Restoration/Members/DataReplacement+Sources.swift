@@ -114,7 +114,7 @@ extension DataReplacement {
         }
     }
 
-    private static func copyTree(_ source: String, to target: String, without: Set<String> = []) throws {
+    static func copyTree(_ source: String, to target: String, without: Set<String> = []) throws {
         guard try Files.kind(source) == .directory else { return try Files.copy(source, to: target) }
         try Files.makeDirectory(target)
         for name in try Files.list(source) where !without.contains(name) {

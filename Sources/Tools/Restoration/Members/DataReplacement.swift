@@ -153,10 +153,11 @@ package final class DataReplacement {
         }
     }
 
-    private func replace(_ name: String, keeping kept: String) throws(FileError) {
+    private func replace(_ name: String, keeping kept: String) throws {
         let folder = "\(directories.keptFolder(name))/\(kept)"
         try Files.makeDirectories(folder)
         for path in [directories.keptFolder(name), folder] { try directories.owner?.take(path) }
+        if let movedCopy { try swapCredentials(of: name, with: directories.keptEntry(name, movedCopy), keepingIn: folder) }
         if try Files.kind(member(name)) != nil {
             do throws(FileError) { try Files.rename(member(name), to: DataPaths(folder).member) } catch {
                 guard error.mayComeFromOpenFile else { throw error }

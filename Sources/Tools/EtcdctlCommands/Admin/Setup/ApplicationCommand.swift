@@ -5,48 +5,83 @@ import EtcdSystem
 import EtcdWire
 import KeyTools
 import MemberFlags
-import Offline
-import Restoration
 import TextFormats
 
 /// `etcd-admin add-application`: a user with a role for one prefix, and a folder with what the application needs to connect.
-enum ApplicationCommand {
+struct ApplicationCommand {
     static var command: Command {
         Command(
-            "add-application <name> <prefix>", "Give an application its user, its prefix, a password and the CA's certificate",
+            "add-application <name> [prefix]", "Give an application its user, its prefix, and a password or a certificate",
             text: """
                 Creates a user and a role with this name, which may read and write the keys under the prefix. It writes the files
-                password and ca.pem to a new folder with the same name. The application needs no certificate of its own.
-                """, examples: "etcd-admin add-application patroni /service/"
+                password and ca.pem to a new folder with the same name.
+
+                With --certificate or --root, it writes cert.pem and key.pem instead of a password. Each certificate has a user of its
+                own, and deleting that user revokes it. For a further certificate of the same application, leave out the prefix.
+                """,
+            examples: "etcd-admin add-application patroni /service/\netcd-admin add-application kube-apiserver --root",
+            flags: [
+                .bool("certificate", "log in with a certificate instead of a password"),
+                .bool("root", "like --certificate, but with the role root instead of a prefix, for kube-apiserver and administrators"),
+            ]
         ) { invocation throws(ExitError) in
-            guard invocation.arguments.count == 2, !invocation.arguments[1].isEmpty else {
+            let (words, isRoot) = (invocation.arguments, invocation.bool("root"))
+            let hasCertificate = isRoot || invocation.bool("certificate")
+            guard !isRoot || words.count < 2 else {
+                throw .arguments("--root gives access to all keys, so leave out the prefix or use --certificate")
+            }
+            guard words.count == 2 && !words[1].isEmpty || words.count == 1 && hasCertificate else {
                 throw .arguments("give the application's name and the prefix of its keys, as in: add-application patroni /service/")
             }
-            try add(invocation.arguments[0], prefix: invocation.arguments[1], AdminContext(invocation))
+            let command = try ApplicationCommand(words[0], invocation)
+            if hasCertificate { return try command.addCertificate(prefix: words.dropFirst().first, isRoot: isRoot) }
+            try command.addPassword(prefix: words[1])
         }
     }
 
-    private static func add(_ name: String, prefix: String, _ admin: AdminContext) throws(ExitError) {
+    let name: String
+    let admin: AdminContext
+    let machine: Machine
+    let credentials: MachineCredentials
+    let authorities: MachineAuthorities
+
+    private init(_ name: String, _ invocation: Invocation) throws(ExitError) {
         guard MachineSettings.isName(name), name != "root" else {
             throw .arguments("\(GoText.quote(name)) cannot be an application's name: use letters, digits, dots, dashes and underscores, and not root")
         }
-        let credentials: MachineCredentials = try Machine.withCredentials(admin, for: "add-application").1
+        (self.name, admin) = (name, try AdminContext(invocation))
+        (machine, credentials) = try Machine.withCredentials(admin, for: "add-application")
         guard !credentials.settings.isInsecure else { throw .refusal("this cluster was founded with --insecure, so applications need no login") }
-        let authorities: MachineAuthorities = try offline { () throws(ToolError) in try reported { try credentials.authorities() } }
-        let password: String = try password(of: name, admin)
-        let file: String = try HandedFiles.write(authorities, as: name + "/ca.pem")
+        authorities = try withFiles(credentials.authorities)
+    }
+
+    func grant(_ prefix: String, _ client: BlockingClient) throws(ClientError) {
+        if try !client.roleList().roles.contains(name) { _ = try client.roleAdd(name) }
+        _ = try client.roleGrantPermission(name, .prefix(Array(prefix.utf8)), .readwrite)
+    }
+
+    func endpoints() throws(ExitError) -> String {
+        try admin.members().members.filter { !$0.isLearner }.flatMap(\.clientURLs).ordered().joined(separator: ",")
+    }
+
+    // MARK: With a password
+
+    private func addPassword(prefix: String) throws(ExitError) {
+        guard !machine.settings.clientSecurity.requiresClientCertificate else {
+            throw .refusal("this cluster demands a certificate of every client, so add --certificate")
+        }
+        let password = try Self.password(of: name, admin)
+        let file = try HandedFiles.write(authorities, as: name + "/ca.pem")
         try admin.patiently("add \(name)") { client throws(ClientError) in
-            if try !client.roleList().roles.contains(name) { _ = try client.roleAdd(name) }
-            _ = try client.roleGrantPermission(name, .prefix(Array(prefix.utf8)), .readwrite)
+            try grant(prefix, client)
             if try !client.userList().users.contains(name) { _ = try client.userAdd(name, password: password) }
             _ = try client.userGrantRole(name, name)
         }
-        let endpoints: [String] = try admin.members().members.filter { !$0.isLearner }.flatMap(\.clientURLs).ordered()
         Terminal.print(
             """
             The user \(name) may read and write the keys under \(GoText.quote(prefix))
             Its password is in \(name)/password, and the CA's certificate in \(file)
-            Endpoints: \(endpoints.joined(separator: ","))
+            Endpoints: \(try endpoints())
 
             """)
     }
@@ -55,7 +90,10 @@ enum ApplicationCommand {
     private static func password(of name: String, _ admin: AdminContext) throws(ExitError) -> String {
         let file: String = name + "/password"
         let (hasUser, hasRole): (Bool, Bool) = try admin.patiently("ask for the users") { client throws(ClientError) in
-            (try client.userList().users.contains(name), try client.roleList().roles.contains(name))
+            let users = try client.userList().users
+            // The role of this application's certificates is no stranger's.
+            let isOwnRole = users.contains { CertificateUser($0)?.application == name }
+            return (users.contains(name), try client.roleList().roles.contains(name) && !isOwnRole)
         }
         let saved: String? = (try? Variables.password(inFile: file, namedBy: file)).flatMap { $0.isEmpty ? nil : $0 }
         if let saved, try hasUser ? isAccepted(saved, for: name, admin) : true { return saved }
@@ -64,11 +102,7 @@ enum ApplicationCommand {
                 "the cluster has a \(hasUser ? "user" : "role") \(name), and \(file) does not have its password. Choose another name, or set a new "
                     + "password with `etcdctl user passwd \(name)`")
         }
-        try offline { () throws(ToolError) in
-            guard Files.stamp(name) == nil else { return }
-            try reported { try Files.makeDirectory(name, permissions: 0o755) }
-            try FileOwner.giveToOwnerOfFolder(name)
-        }
+        try HandedFiles.makeFolder(name)
         let password: String = RootPassword.random()
         try HandedFiles.write(password + "\n", to: file)
         return password

@@ -5,37 +5,64 @@ import EtcdWire
 import Glibc
 import KeyTools
 import MemberFlags
-import Offline
 import Restoration
 import TextFormats
 
-/// `etcd-admin invite`: prints an `Invitation`. It changes nothing, and needs no quorum, so that it also works in the middle of a restore.
+/// `etcd-admin invite`: writes an `Invitation`. It changes nothing, and needs no quorum, so that it also works in the middle of a restore.
 enum InviteCommand {
     static var command: Command {
         Command(
-            "invite <name> <address>", "Print an invitation with which another machine can join the cluster",
+            "invite <name> <address>", "Write an invitation with which another machine can join the cluster",
             text: """
-                The invitation is valid for one hour, and only at that address. Keep it secret, because it gives access to the CA's key.
+                It writes the file NAME.invitation, which only you can read. The invitation is valid for one hour, and only at that
+                address. Keep it secret, because it gives access to the CA's key.
                 If a member with this name and address has lost its disk, the invited machine replaces it.
-                """, examples: "etcd-admin invite m2 10.0.0.2 > m2.invitation",
-            flags: [.bool("learner", "the member stays a learner, and does not promote itself")]
+                """, examples: "etcd-admin invite m2 10.0.0.2\netcd-admin invite m2 10.0.0.2 --print | ssh m2 etcd-admin join -",
+            flags: [
+                .bool("learner", "the member stays a learner, and does not promote itself"),
+                .bool("print", "print the invitation instead of writing a file"),
+            ]
         ) { invocation throws(ExitError) in
             guard invocation.arguments.count == 2 else { throw .arguments("give the member's name and its address, as in: invite m2 10.0.0.2") }
             var invited: MachineSettings = try usage { () throws(UsageError) in
                 try MachineSettings(name: invocation.arguments[0], address: invocation.arguments[1])
             }
             invited.staysLearner = invocation.bool("learner")
-            let text: String = try invitation(for: invited, AdminContext(invocation, needsEndpoints: false)).text
-            protectOutput()
+            let file = invited.name + ".invitation"
+            if !invocation.bool("print") { try checkOutputIsNoOtherFile(than: file) }
+            let text = try invitation(for: invited, AdminContext(invocation, needsEndpoints: false)).text
+            guard invocation.bool("print") else { return try write(text, as: file) }
+            // The shell has made the file with the user's umask.
+            if outputFile != nil { _ = fchmod(1, 0o600) }
             Terminal.print(text)
             try StandardStreams.checkOutput()
         }
     }
 
-    private static func invitation(for invited: MachineSettings, _ admin: AdminContext) throws(ExitError) -> Invitation {
+    /// Replaces an earlier invitation, and the empty file that a redirection has made. The message is no output, which a script would take for the
+    /// invitation.
+    private static func write(_ text: String, as file: String) throws(ExitError) {
+        let present = try? Files.read(file, bytesMax: 1 << 16).string
+        let isReplaced = present.map { $0.isEmpty || (try? Invitation(text: $0, source: file)) != nil } ?? false
+        if isReplaced { try HandedFiles.write(text, to: file) }
+        let written = isReplaced ? file : try HandedFiles.writeBeside(text, as: file)
+        Terminal.error("The invitation is in \(written). Copy it to that machine, and run join there. To print it instead, add --print\n")
+    }
+
+    private static func checkOutputIsNoOtherFile(than file: String) throws(ExitError) {
+        var own = stat()
+        guard let output = outputFile, output.st_size == 0, unsafe stat(file, &own) != 0 || own.st_ino != output.st_ino else { return }
+        // A file that also takes the messages is a log.
+        guard unsafe fstat(2, &own) != 0 || own.st_ino != output.st_ino else { return }
+        throw .arguments("the output is redirected to a file, but this command writes \(file). Remove the redirection, or add --print")
+    }
+
+    private static func invitation(for given: MachineSettings, _ admin: AdminContext) throws(ExitError) -> Invitation {
         let (machine, credentials): (Machine, MachineCredentials) = try Machine.withCredentials(admin, for: "invite")
-        let authorities: MachineAuthorities = try offline { () throws(ToolError) in try reported { try credentials.authorities() } }
-        guard authorities.stage == .settled else { throw .refusal("the CA is being rotated. Run `rotate-ca finish` first") }
+        var invited = given
+        invited.shared = credentials.settings.shared
+        let authorities = try withFiles(credentials.authorities)
+        guard authorities.stage == .settled else { throw .refusal(MachineAuthorities.refusalDuringRotation) }
         let own: PeerSurvey.Answer = try awaitOwnMember(machine, admin.wait)
         let url: String = invited.peerURL.text
         let started: [Etcdserverpb.Member] = own.members.filter {
@@ -61,7 +88,7 @@ enum InviteCommand {
         let others: [TransportURL] = own.members.filter { !$0.clientURLs.isEmpty }.flatMap(\.peerURLs).compactMap { try? TransportURL($0) }
         let terms: Invitation.Terms = .init(invited, cluster: own.cluster, replaced: MemberID(replaced?.id ?? 0))
         let urls: [TransportURL] = [own.url] + others.filter { $0 != own.url && $0 != invited.peerURL }
-        return try offline { () throws(ToolError) in try reported { try Invitation(terms, peerURLs: urls, by: authorities.signer) } }
+        return try withFiles { try Invitation(terms, peerURLs: urls, by: authorities.signer) }
     }
 
     /// It may have been started just now.
@@ -75,9 +102,9 @@ enum InviteCommand {
         throw .refusal("this machine's member \(machine.name) does not answer (\(reason)). Start it, or run this command on another member's machine")
     }
 
-    /// The shell has made the file with the user's umask.
-    private static func protectOutput() {
-        var status: stat = .init()
-        if unsafe fstat(1, &status) == 0, status.st_mode & S_IFMT == S_IFREG { _ = fchmod(1, 0o600) }
+    /// Nil unless standard output is an ordinary file.
+    private static var outputFile: stat? {
+        var status = stat()
+        return unsafe fstat(1, &status) == 0 && status.st_mode & S_IFMT == S_IFREG ? status : nil
     }
 }

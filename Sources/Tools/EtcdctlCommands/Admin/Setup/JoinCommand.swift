@@ -23,7 +23,7 @@ struct JoinCommand {
 
                 Without a file, it stops the member and keeps its data for put-back. The member then gets the restored data from the
                 other machine. The command changes nothing unless exactly one restored cluster is waiting for this member.
-                """, examples: "etcd-admin join m2.invitation\netcd-admin join", flags: [AdminContext.yesFlag]
+                """, examples: "etcd-admin join m2.invitation\netcd-admin join", flags: [MachineSetup.listenFlag, AdminContext.yesFlag]
         ) { invocation throws(ExitError) in
             guard invocation.arguments.count <= 1 else { throw .arguments("give one invitation, or none to follow a restore") }
             guard let file = invocation.arguments.first else { return try followRestore(invocation) }
@@ -36,6 +36,7 @@ struct JoinCommand {
     }
 
     private static func followRestore(_ invocation: Invocation) throws(ExitError) {
+        guard !invocation.isGiven("listen") else { throw .arguments("--listen needs an invitation. To change that address, use move") }
         try AdminContext.restoring(invocation, needsEndpoints: false) { admin throws(ExitError) in
             guard let machine = admin.machine else {
                 throw .arguments("join is for a cluster with one member on each machine. Here, restore gives all members the data")
@@ -80,11 +81,14 @@ struct JoinCommand {
         let (answer, url): (String, TransportURL) = try fetch()
         var settings: MachineSettings = setup.settings
         settings.isInsecure = [String: String](labelledIn: answer)["insecure"] == "true"
-        let authorities: MachineAuthorities = try offline { () throws(ToolError) in try reported { try .init(text: answer, source: url.text) } }
+        settings.shared = try usage { () throws(UsageError) in try SharedMachineSettings(text: answer, source: url.text) }
+        try setup.checkRevocations(of: settings.shared)
+        let authorities = try withFiles { try MachineAuthorities(text: answer, source: url.text) }
         let credentials: MachineCredentials = try setup.stage(authorities, as: settings)
         guard let listed = members(as: credentials, at: [url]) else { throw .refusal("\(url.text) no longer answers. Try again") }
         let admin: AdminContext = calling(listed, credentials)
-        if current != nil { try confirmReplacement(admin) }
+        if current != nil { try confirmReplacement(admin) } else { try confirmLoss(ofAuthoritiesOtherThan: authorities, admin) }
+        reportUnreachable(listed, credentials)
         let awaited: Etcdserverpb.Member? = listed.first { $0.peerURLs.contains(settings.peerURL.text) && $0.isAwaited(in: cluster) }
         if awaited != nil {
             let known: [TransportURL] = listed.flatMap(\.peerURLs).compactMap { try? TransportURL($0) }
@@ -116,16 +120,31 @@ struct JoinCommand {
         while true {
             var (failures, statuses): ([String], Set<Int>) = ([], [])
             for url in invitation.peerURLs {
-                let outcome: RemoteAnswer.Outcome = PeerSurvey(as: invitation.tls, from: setup.settings.source).send("POST", Invitation.path, to: url)
+                let outcome: RemoteAnswer.Outcome = PeerSurvey(as: invitation.tls, from: setup.settings.source)
+                    .send("POST", MachinePage.join.rawValue, body: Bytes(MachinePage.joinRequest), to: url)
                 do throws(RemoteFailure) { return (try outcome.get().accepted().body.string, url) } catch { failures.append("\(url.text): \(error)") }
                 statuses.insert((try? outcome.get().status) ?? 0)
             }
             guard statuses.contains(503), !statuses.contains(403), Clock.now < limit else {
                 throw .refusal(
-                    "no member has accepted the invitation (\(failures.joined(separator: "; "))). Check that this machine reaches port 2380 from "
-                        + "\(setup.settings.address), or ask for a new invitation")
+                    "no member has accepted the invitation (\(failures.joined(separator: "; "))). Check that this machine reaches "
+                        + "port \(setup.settings.shared.peerPort) from \(setup.settings.address), or ask for a new invitation")
             }
             Waker().park(until: Clock.now + .milliseconds(500))
+        }
+    }
+
+    /// This is no refusal, because a machine must be able to replace another while a third is down.
+    private func reportUnreachable(_ members: [Etcdserverpb.Member], _ credentials: MachineCredentials) {
+        let others = members.filter { !$0.peerURLs.contains(credentials.settings.peerURL.text) }
+        let peers = PeerSurvey(as: credentials)
+        _ = peers.ask(others.flatMap(\.peerURLs).compactMap { try? TransportURL($0) })
+        for (url, failure) in peers.failures.ordered(by: { $0.key.text < $1.key.text }) {
+            let hasStarted = others.contains { $0.peerURLs.contains(url.text) && !$0.clientURLs.isEmpty }
+            guard hasStarted || !failure.lowercased().contains("connection refused") else { continue }
+            Terminal.error(
+                "This machine cannot reach the member at \(url.text) (\(failure)). Unless that machine is down, open its port \(url.port) to all members\n"
+            )
         }
     }
 
@@ -135,7 +154,9 @@ struct JoinCommand {
         var connected: Invocation = invocation
         let voters: [Etcdserverpb.Member] = members.filter { !$0.isLearner && !$0.peerURLs.contains(setup.settings.peerURL.text) }
         let hosts: [String] = voters.flatMap(\.peerURLs).compactMap { try? TransportURL($0).host }
-        _ = connected.supply("endpoints", hosts.map(credentials.settings.clientURL(at:)).joined(separator: ","))
+        _ = connected.supply(
+            "endpoints",
+            Set(hosts.map { credentials.settings.clientURL(at: $0).text } + voters.flatMap(\.clientURLs)).ordered().joined(separator: ","))
         let files: [(String, String)] = [("cacert", credentials.authoritiesFile), ("cert", credentials.rootFile), ("key", credentials.rootFile)]
         for (flag, file) in files where !credentials.settings.isInsecure { _ = connected.supply(flag, file) }
         return AdminContext(calling: connected)
@@ -150,10 +171,19 @@ struct JoinCommand {
         try admin.confirm("Put this machine's data aside?", otherwise: "put this machine's data aside, and join")
     }
 
+    /// Credentials are kept together with data, so those of a member without data are deleted.
+    private func confirmLoss(ofAuthoritiesOtherThan joined: MachineAuthorities, _ admin: AdminContext) throws(ExitError) {
+        guard let present = setup.present, let own = try? present.authorities(), !joined.continues(Array(own.certificatesText.utf8)) else { return }
+        Terminal.error("\(present.keysFile) has the key of another CA, \"\(own.newest.owner.commonName)\". Copy that file if you need it\n")
+        try admin.confirm("Delete it?", otherwise: "delete that key, and join")
+    }
+
     /// An earlier member at this address has forgotten what it acknowledged, so the new one gets another ID.
     private func addLearner(_ admin: AdminContext) throws(ExitError) -> UInt64 {
         let url: String = setup.settings.peerURL.text
-        if let earlier = try admin.members().members.first(where: { $0.peerURLs.contains(url) }) {
+        let advice = "Check that this machine reaches port \(setup.settings.shared.clientPort) of the members"
+        let members = try admin.patiently("ask for the members", whenDown: advice) { client throws(ClientError) in try client.memberList().members }
+        if let earlier = members.first(where: { $0.peerURLs.contains(url) }) {
             guard earlier.clientURLs.isEmpty || earlier.id == invitation.terms.replaced.rawValue else {
                 throw .refusal("member \(GoText.hex(earlier.id)) has started at \(url) meanwhile")
             }

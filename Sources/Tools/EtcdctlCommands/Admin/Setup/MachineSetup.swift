@@ -16,13 +16,17 @@ struct MachineSetup {
     private let admin: AdminContext
     private let environment: MemberEnvironment
 
+    static let listenFlag: CommandFlag = .string("listen", "behind NAT, the IP of this machine to listen on, or 0.0.0.0")
+
     var member: EtcdConfiguration.Member { EtcdConfiguration.Member(name: settings.name, peerURLs: [settings.peerURL]) }
     var directories: MemberDirectories { replacement.directories }
 
     /// Of the systemd unit. Its sample settings name the folder `m1` in it.
     private static let stateDirectory: String = "/var/lib/etcd"
 
-    init(_ settings: MachineSettings, _ admin: AdminContext) throws(ExitError) {
+    init(_ given: MachineSettings, _ admin: AdminContext) throws(ExitError) {
+        var settings = given
+        try usage { () throws(UsageError) in try settings.listen(on: admin.command.text("listen"), origin: "--listen") }
         (self.settings, self.admin) = (settings, admin)
         environment = try usage { () throws(UsageError) in try MemberEnvironment() }
         try Self.checkAddress(settings)
@@ -47,11 +51,18 @@ struct MachineSetup {
     }
 
     /// Finds a command that is run on the wrong machine.
-    private static func checkAddress(_ settings: MachineSettings) throws(ExitError) {
-        guard let address = SocketAddress(numericHost: settings.address, port: 0) else { return }
-        do throws(SystemError) { _ = try Listener(address, Socket.ListenOptions()) } catch {
-            throw .refusal("\(settings.address), the address of \(settings.name), is not an address of this machine (\(error))")
-        }
+    static func checkAddress(_ settings: MachineSettings) throws(ExitError) {
+        guard settings.boundAddress.isOfOtherMachine else { return }
+        guard settings.listenAddress == nil else { throw .refusal("--listen \(settings.boundAddress.hostText) is not an address of this machine") }
+        throw .refusal(
+            "\(settings.address), the address of \(settings.name), is not an address of this machine. If others reach the machine there through "
+                + "NAT, add --listen with its own IP address")
+    }
+
+    /// Without the list, this member would accept certificates that the others reject.
+    func checkRevocations(of shared: SharedMachineSettings) throws(ExitError) {
+        guard shared.needsRevocations, environment.variables["ETCD_CLIENT_CRL_FILE"] == nil else { return }
+        throw .refusal("this cluster's members have a revocation list. Copy it to this machine, and name it in ETCD_CLIENT_CRL_FILE")
     }
 
     private static func dataDirectory(for settings: MachineSettings, _ environment: MemberEnvironment, _ owner: FileOwner?) throws(ExitError)
@@ -81,9 +92,7 @@ struct MachineSetup {
     func stage(_ authorities: MachineAuthorities, as settings: MachineSettings, members: [EtcdConfiguration.Member] = []) throws(ExitError)
         -> MachineCredentials
     {
-        try offline { () throws(ToolError) in
-            try reported { try MachineCredentials(at: replacement.stagedCredentials, settings, authorities, members: members) }
-        }
+        try withFiles { try MachineCredentials(at: replacement.stagedCredentials, settings, authorities, members: members) }
     }
 
     /// Stops a running member, which then starts again by itself. Returns the name under which its data is kept, if it had any.
@@ -92,27 +101,9 @@ struct MachineSetup {
         try offline { () throws(ToolError) in try replacement.stopMembers(timeout: admin.wait) }
         RestoreInterruption.enter(.replacing)
         return try offline { () throws(ToolError) in
-            if let file = environment.file { try reported { try adapt(file) } }
+            if let file = environment.file { try reported { try SettingsFile(file, environment.variables).hand(over: directories.root) } }
             return try replacement.commitWithCredentials(keepingAs: earlier.map(MachineRestore.name))
         }
-    }
-
-    /// Leaves the unit no way to found a cluster by itself. The user's other settings stay.
-    private func adapt(_ file: String) throws {
-        let wanted: [String: String] = ["ETCD_DATA_DIR": directories.root, "ETCD_JOIN_WHEN_ADDED": "true"]
-        let replaced: [String] = MachineSettings.ownVariables + wanted.keys
-        guard replaced.contains(where: { environment.variables[$0] != wanted[$0] }) else { return }
-        // A later assignment overrides an earlier one, and an empty value sets nothing. So no line of the user's has to be understood here.
-        let lines: [String] = replaced.filter { environment.variables[$0] != wanted[$0] }.ordered().map { "\($0)=\(Self.quoted(wanted[$0] ?? ""))\n" }
-        let text: String = "\n# Added by etcd-admin. The member's name, addresses and certificates are in its data directory.\n" + lines.joined()
-        let output: FileDescriptor = try FileDescriptor(file, .write)
-        try output.write(Bytes(text).span, at: output.size())
-        try output.sync()
-    }
-
-    private static func quoted(_ text: String) -> String {
-        text.allSatisfy { $0.isLetter || $0.isNumber || "/._-".contains($0) }
-            ? text : "\"" + text.map { "\"\\`$".contains($0) ? "\\\($0)" : "\($0)" }.joined() + "\""
     }
 
     var startCommand: String {

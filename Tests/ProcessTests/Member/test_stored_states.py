@@ -326,6 +326,20 @@ def test_machines_serve_in_each_stage_of_a_rotation_and_complete_it(folder, fact
         machines[0].ctl("put", "key", "rotated")
         assert machines[1].value("key") == "rotated"
         assert [path.read_text() for path in authorities] == [both[both.rindex("-----BEGIN"):]] * 3
+        (folder.path / "old.pem").write_text(both[:both.rindex("-----BEGIN")])
+        for machine in machines:
+            machine.ctl("--cacert=old.pem", *(f"--{flag}={machine.data}/credentials/root.pem" for flag in ("cert", "key")),
+                        f"--endpoints=https://{machine.address}:2379", "get", "key")
+
+
+@opens("move")
+def test_machines_complete_a_move_and_keep_their_ports_names_and_link(folder, facts):
+    with Machines(folder.path, network=facts["network"]) as site:
+        machines = [site.machine(number).start() for number in (1, 2, 3)]
+        wanted = {f"https://{site.network}.1{number}:12380" for number in (1, 2, 3)}
+        until(lambda: {member["peerURLs"][0] for member in machines[2].members()} == wanted, machines[2].log)
+        (folder.path / "first.pem").write_text(facts["first CA"])
+        assert "first" in machines[0].as_client(facts["login"], "get", "key", at=f"{site.network}.21:12379", cacert="first.pem").stdout
 
 
 @opens("backups")

@@ -72,8 +72,8 @@ def test_an_adopted_cluster_keeps_what_it_had_and_passes_it_on(site):
     cluster = Managed(site, 3).enable_logins()
     m1, m2, m3 = cluster.machines
     before = json.loads(cluster.call(*cluster.certificate, "member", "list", "-w", "json").stdout)["members"]
-    m1.admin("init", KEY)
-    m1.admin("init", KEY)
+    m1.admin("init", KEY, ETCDCTL_ENDPOINTS=f"https://{m2.address}:2379", ETCDCTL_CACERT="authority.pem")
+    assert "already has its credentials" in m1.admin("init", KEY).stdout
     m1.stop(signal.SIGTERM)
     assert m1.start().value("key") == "first"
     assert "finish the adoption" in m1.admin("rotate-ca", "start", code=1).stderr
@@ -135,7 +135,8 @@ def test_logins_are_enabled_by_the_user_and_an_adoption_can_be_undone(site):
     cluster = Managed(site, 1, AUTO_COMPACTION_RETENTION="5m")
     [m1] = cluster.machines
     settings = cluster.file(m1).read_text()
-    assert "etcdctl auth enable" in m1.admin("init", KEY, code=1).stderr
+    for flags in ([], [KEY]):
+        assert "etcdctl auth enable" in m1.admin("init", *flags, code=1).stderr
     assert "false" in cluster.call(*cluster.certificate, "auth", "status").stdout
     cluster.enable_logins()
     m1.stop()

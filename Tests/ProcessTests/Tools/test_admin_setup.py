@@ -248,14 +248,14 @@ def test_an_invitation_is_a_private_file_and_a_script_that_redirects_works_or_is
     [m1], m2 = site.found(1), site.machine(2)
     file, inviting = tmp_path / "m2.invitation", f"etcd-admin invite m2 {m2.address}"
     # Compose and ssh give the command a pipe.
-    for command in (inviting, f"rm m2.invitation; {inviting} > m2.invitation", f"rm m2.invitation; : > m2.invitation; {inviting} | cat > other"):
+    for command in (inviting, f"rm m2.invitation; : > m2.invitation; {inviting} | cat > other"):
         done = in_shell(m1, command)
         assert done.returncode == 0 and "is in m2.invitation." in done.stderr and "PRIVATE KEY" not in done.stdout
         assert stat.S_IMODE(file.stat().st_mode) == 0o600 and "PRIVATE KEY" in file.read_text()
     assert "needs --print" in m2.admin("join", "other", code=128).stderr
-    refused = in_shell(m1, f"{inviting} > other")
-    assert refused.returncode == 128 and "add --print" in refused.stderr
-    assert in_shell(m1, f"{inviting} --print > other").returncode == 0 and stat.S_IMODE((tmp_path / "other").stat().st_mode) == 0o600
+    in_shell(m1, f"{inviting} > other; {inviting} > log 2>&1; {inviting} >> log").check_returncode()
+    assert stat.S_IMODE((tmp_path / "other").stat().st_mode) == 0o600 and "PRIVATE KEY" in (tmp_path / "other").read_text()
+    assert "PRIVATE KEY" not in (tmp_path / "log").read_text()
     file.write_text("notes")
     assert "m2.invitation.1" in in_shell(m1, inviting).stderr and file.read_text() == "notes"
     m2.admin("join", "m2.invitation.1")

@@ -319,6 +319,22 @@ def rotation(folder: StoredFolder) -> States:
         yield from stopped("finished")
 
 
+def move(folder: StoredFolder) -> States:
+    """Three machines with other ports, further names and a link are stopped, and have been told their new addresses."""
+    with Machines(folder.path, folder.programs) as site:
+        machines = site.found(3, "--ports=12379,12380")
+        facts = {"network": site.network, "login": machines[0].root_login, "first CA": (folder.path / "ca.pem").read_text()}
+        for words in (["rotate-ca", "start"], ["rotate-ca", "finish"], ["add-names", "etcd.example.com", f"m1={site.network}.21"]):
+            machines[0].admin(*words)
+        for machine in machines:
+            machine.stop(signal.SIGTERM)
+        for machine in machines:
+            machine.admin("move", *(f"m{number}={site.network}.1{number}" for number in (1, 2, 3)))
+        for handed in [path for path in folder.path.iterdir() if path.is_file()]:
+            handed.unlink()
+    yield "move", facts
+
+
 def _switch_authority(machine: Machine) -> None:
     """Sends a member the first of the two stages of `rotate-ca finish`, as that command does."""
     files = machine.data / "credentials"
@@ -397,7 +413,8 @@ def certificates(member: Process) -> dict[str, str]:
 
 SCENARIOS: dict[str, Callable[[StoredFolder], States]] = {
     scenario.__name__: scenario
-    for scenario in (checkpoints, damage, wipe, readdition, images, histories, sites, restores, machines, credentials, rotation, backups, services)}
+    for scenario in (
+        checkpoints, damage, wipe, readdition, images, histories, sites, restores, machines, credentials, rotation, move, backups, services)}
 
 
 def store(name: str, programs: pathlib.Path, output: pathlib.Path) -> None:

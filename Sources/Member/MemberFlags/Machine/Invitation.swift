@@ -62,7 +62,7 @@ package struct Invitation: Sendable {
         else {
             throw UsageError(
                 "\(source) is no complete invitation. On a member's machine, `etcd-admin invite NAME ADDRESS` writes one to the file NAME.invitation. "
-                    + "For a pipe or a redirection, that command needs --print")
+                    + "For a pipe, Compose or ssh to pass it on, that command needs --print")
         }
         terms.member.shared = try SharedMachineSettings(text: lines, source: source)
         (self.terms, peerURLs, self.authority, self.certificate) = (terms, urls, authority.text, certificate)

@@ -114,8 +114,11 @@ package struct MachineSettings: Sendable, Equatable {
         return !clientURLs.contains(url) && urls(of: "listen-client-urls").contains { $0 == url || $0 == url.at("0.0.0.0") } ? url : nil
     }
 
-    package func peerURL(at host: String) -> TransportURL { TransportURL(isTLS: true, host, shared.peerPort) }
-    package func clientURL(at host: String) -> TransportURL { TransportURL(isTLS: !isInsecure, host, shared.clientPort) }
+    private func peerURL(at host: String) -> TransportURL { TransportURL(isTLS: true, host, shared.peerPort) }
+    func clientURL(at host: String) -> TransportURL { TransportURL(isTLS: !isInsecure, host, shared.clientPort) }
+
+    /// Where the member with this peer URL serves clients. Nil for a URL that no machine has, such as that of a Unix socket.
+    package func clientURL(ofPeer url: TransportURL) -> TransportURL? { url.isUnix ? nil : Self.host(url.host).map(clientURL(at:)) }
 
     private func urls(of flag: String) -> [TransportURL] {
         if let kept = keptURLs[flag] { return kept }

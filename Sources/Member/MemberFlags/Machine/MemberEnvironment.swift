@@ -31,7 +31,7 @@ package struct LocalLogin {
     package init?(endpoints given: [String]) {
         guard let directory = (try? MemberEnvironment())?.dataDirectory, let credentials = try? MachineCredentials(in: directory) else { return nil }
         let own: MachineSettings = credentials.settings
-        let others = credentials.members.filter { $0.name != own.name }.flatMap(\.peerURLs).map { own.clientURL(at: $0.host) }
+        let others = credentials.members.filter { $0.name != own.name }.flatMap(\.peerURLs).compactMap(own.clientURL(ofPeer:))
         if !given.isEmpty {
             let further = ((try? credentials.authorities())?.names ?? []).map(\.host).filter { !$0.hasPrefix("*") }
             let aliases = ["127.0.0.1", "localhost", own.address, own.boundAddress.hostText] + further

@@ -103,12 +103,15 @@ package enum Files {
 
     /// Writes a small file with these contents to `path`, replacing an existing one. Durable on return; a crash leaves either the
     /// old or the new contents.
+    /// `owner` has an effect only for root.
     package static func replace(_ path: String, with contents: Bytes, givingTo owner: (user: uid_t, group: gid_t)? = nil) throws(FileError) {
         let temporary = path + ".new"
         do throws(FileError) {
             let file = try FileDescriptor(temporary, [.write, .create, .truncate])
             try file.write(contents.span, at: 0)
-            if let owner, owner.user != geteuid(), unsafe lchown(temporary, owner.user, owner.group) != 0 { throw FileError.last("chown", temporary) }
+            if let owner, geteuid() == 0, owner.user != 0, unsafe lchown(temporary, owner.user, owner.group) != 0 {
+                throw FileError.last("chown", temporary)
+            }
             try file.sync()
         } catch {
             try? remove(temporary)

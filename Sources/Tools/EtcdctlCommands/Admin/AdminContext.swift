@@ -51,9 +51,10 @@ struct AdminContext {
         }
     }
 
-    /// For a machine that has no member yet. The flags name the cluster.
+    /// For a machine that has no member yet. The flags name the cluster, and the shell's variables may be for another one.
     init(calling invocation: Invocation) {
-        (command, wait) = (CommandContext(invocation, logLevel: .warn), invocation.duration("wait"))
+        let ignored = ["endpoints", "discovery-srv", "cacert", "cert", "key"].map(CommandContext.variable)
+        (command, wait) = (CommandContext(invocation, variables: ignored, logLevel: .warn), invocation.duration("wait"))
         (founders, joiners, machine) = ([], [], nil)
     }
 

@@ -23,10 +23,9 @@ struct Adoption {
     init?(_ invocation: Invocation) throws(ExitError) {
         let environment = try usage { () throws(UsageError) in try MemberEnvironment() }
         guard let directory = environment.dataDirectory, Files.stamp(DataPaths(directory).member) != nil else { return nil }
-        // An adoption may have been interrupted before it changed the settings.
-        let isHalfDone = invocation.arguments.isEmpty || environment.variables["ETCD_PEER_TRUSTED_CA_FILE"] != nil
         let present = try usage { () throws(UsageError) in try MachineCredentials(in: directory) }
-        guard isHalfDone || present == nil else { return nil }
+        // With credentials, this may be the repetition of an interrupted adoption.
+        guard present == nil || invocation.isGiven("ca-key") && invocation.arguments.isEmpty || Self.hasOwnAuthority(environment) else { return nil }
         if environment.variables["ETCD_CONFIG_FILE"] != nil {
             throw .refusal("the member in \(directory) has ETCD_CONFIG_FILE. To adopt it, first give it its settings as ETCD_ variables")
         }
@@ -36,7 +35,12 @@ struct Adoption {
         (self.invocation, self.environment, self.flags) = (invocation, environment, flags)
     }
 
+    private static func hasOwnAuthority(_ environment: MemberEnvironment) -> Bool { environment.variables["ETCD_PEER_TRUSTED_CA_FILE"] != nil }
+
     func run() throws(ExitError) {
+        guard flags.credentials == nil || Self.hasOwnAuthority(environment) else {
+            return Terminal.print("\(flags.name) already has its credentials from etcd-admin. Restart it if it has not started with them yet\n")
+        }
         if let flag = ["insecure", "listen", "ports"].first(where: invocation.isGiven) {
             throw .refusal("\(flags.dataDirectory) has a member's data. An adopted member keeps its URLs, so leave out --\(flag)")
         }
@@ -57,7 +61,7 @@ struct Adoption {
         var settings = checks.settings()
         if let own = settings, !invocation.arguments.isEmpty, invocation.arguments.map({ $0.lowercased() }) != [own.name.lowercased(), own.address] {
             checks.note(
-                "Leave out the name and the address: the member is \(own.name) at \(own.address). For a new cluster, use another data directory")
+                "Leave out the name and the address: the member is \(own.name) at \(own.address)")
         }
         let directories = try offline { () throws(ToolError) in
             var directories = try MemberDirectories(
@@ -65,7 +69,10 @@ struct Adoption {
             directories.holdTheirLogs = true
             return directories
         }
-        guard let authorities, let first = settings else { throw checks.refusal() }
+        guard let authorities, let first = settings else {
+            checks.checkLoginsWithOwnFiles(invocation)
+            throw checks.refusal()
+        }
         let replacement = try offline { () throws(ToolError) in try RestoreInterruption.replacement(directories, [flags.name]) }
         let trial = try withFiles { try MachineCredentials(at: replacement.stagedCredentials, first, authorities, members: []) }
         if let fault = try withFiles({ try trial.fault(ofCertificateBy: authorities) }) { checks.note("Use another CA, because " + fault) }

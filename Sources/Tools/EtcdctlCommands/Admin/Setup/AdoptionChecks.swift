@@ -22,8 +22,8 @@ struct AdoptionChecks {
         let list = steps.enumerated().map { "\n\($0 + 1). \($1)" }.joined()
         return ExitError(
             ExitError.Status.error,
-            "\(flags.dataDirectory) has the data of a member whose settings you manage yourself. Nothing was changed. To adopt it, take these steps "
-                + "and run this command again:" + list)
+            "\(flags.dataDirectory) has the data of a member whose settings you manage yourself. Nothing was changed. For a new cluster, use another "
+                + "data directory or volume. To adopt the member, take these steps and run this command again:" + list)
     }
 
     // MARK: Settings and files
@@ -122,27 +122,40 @@ struct AdoptionChecks {
         for (other, failure) in peers.failures.ordered(by: { $0.key.text < $1.key.text }) {
             note("Start or remove the member at \(other.text), or let it accept the CA's new certificates (\(failure))")
         }
-        if try !hasLogins(trial, invocation) { note(loginStep(try withFiles(trial.authorities).signer)) }
+        let root = TLSSettings.Identity(certificateFile: trial.rootFile, keyFile: trial.rootFile)
+        let admin = calling(invocation, trusting: trial.authoritiesFile, as: root)
+        if try !admin.patiently("ask whether logins are enabled", Self.hasLogins) { note(loginStep) }
         return own.members
     }
 
-    private func hasLogins(_ trial: MachineCredentials, _ invocation: Invocation) throws(ExitError) -> Bool {
+    /// Completes the list of steps when there are no credentials to ask with. The member may not answer such a client.
+    mutating func checkLoginsWithOwnFiles(_ invocation: Invocation) {
+        let security = flags.clientSecurity
+        let trusted = security.authoritiesFile ?? flags.peerSecurity.authoritiesFile
+        guard let client = try? calling(invocation, trusting: trusted, as: security.authoritiesFile == nil ? nil : security.identity).command.client()
+        else { return }
+        client.channel.onAttemptFailed = nil
+        if (try? Self.hasLogins(client)) == false { note(loginStep) }
+    }
+
+    private func calling(_ invocation: Invocation, trusting authorities: String?, as identity: TLSSettings.Identity?) -> AdminContext {
         var connected = invocation
-        let values = [
-            "endpoints": trial.settings.clientURLs.map(\.text).joined(separator: ","), "cacert": trial.authoritiesFile, "cert": trial.rootFile,
-            "key": trial.rootFile,
-        ]
-        for (flag, value) in values where !invocation.isGiven(flag) { _ = connected.supply(flag, value) }
-        return try AdminContext(calling: connected).patiently("ask whether logins are enabled") { client throws(ClientError) in
-            do throws(ClientError) { return try client.authStatus().enabled } catch {
-                guard error.known == .userEmpty || error.known == .permissionDenied else { throw error }
-                return true
-            }
+        let urls = flags.advertiseClientURLs.map(\.text).joined(separator: ",")
+        for (flag, value) in ["endpoints": urls, "cacert": authorities, "cert": identity?.certificateFile, "key": identity?.keyFile] {
+            if let value { _ = connected.supply(flag, value) }
+        }
+        return AdminContext(calling: connected)
+    }
+
+    private static func hasLogins(_ client: BlockingClient) throws(ClientError) -> Bool {
+        do throws(ClientError) { return try client.authStatus().enabled } catch {
+            guard error.known == .userEmpty || error.known == .permissionDenied else { throw error }
+            return true
         }
     }
 
-    private func loginStep(_ authority: KeyedCertificate) -> String {
-        let isOfKubeadm = authority.owner.commonName == "etcd-ca"
+    private var loginStep: String {
+        let isOfKubeadm = flags.peerSecurity.authoritiesFile.flatMap { try? CertificateOwner(CertificateFile($0).leaf()).commonName } == "etcd-ca"
         let clients = isOfKubeadm ? ["kube-apiserver-etcd-client", "kube-etcd-healthcheck-client"] : []
         let users = ["root"] + clients
         let commands = users.flatMap { ["user add \($0)\($0 == "root" ? "" : " --no-password")", "user grant-role \($0) root"] } + ["auth enable"]

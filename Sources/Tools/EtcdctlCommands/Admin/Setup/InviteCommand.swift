@@ -28,12 +28,9 @@ enum InviteCommand {
                 try MachineSettings(name: invocation.arguments[0], address: invocation.arguments[1])
             }
             invited.staysLearner = invocation.bool("learner")
-            let file = invited.name + ".invitation"
-            if !invocation.bool("print") { try checkOutputIsNoOtherFile(than: file) }
             let text = try invitation(for: invited, AdminContext(invocation, needsEndpoints: false)).text
-            guard invocation.bool("print") else { return try write(text, as: file) }
-            // The shell has made the file with the user's umask.
-            if outputFile != nil { _ = fchmod(1, 0o600) }
+            let prints = invocation.bool("print")
+            guard takesOutputFile(isAsked: prints) || prints else { return try write(text, as: invited.name + ".invitation") }
             Terminal.print(text)
             try StandardStreams.checkOutput()
         }
@@ -47,14 +44,6 @@ enum InviteCommand {
         if isReplaced { try HandedFiles.write(text, to: file) }
         let written = isReplaced ? file : try HandedFiles.writeBeside(text, as: file)
         Terminal.error("The invitation is in \(written). Copy it to that machine, and run join there. To print it instead, add --print\n")
-    }
-
-    private static func checkOutputIsNoOtherFile(than file: String) throws(ExitError) {
-        var own = stat()
-        guard let output = outputFile, output.st_size == 0, unsafe stat(file, &own) != 0 || own.st_ino != output.st_ino else { return }
-        // A file that also takes the messages is a log.
-        guard unsafe fstat(2, &own) != 0 || own.st_ino != output.st_ino else { return }
-        throw .arguments("the output is redirected to a file, but this command writes \(file). Remove the redirection, or add --print")
     }
 
     private static func invitation(for given: MachineSettings, _ admin: AdminContext) throws(ExitError) -> Invitation {
@@ -102,9 +91,12 @@ enum InviteCommand {
         throw .refusal("this machine's member \(machine.name) does not answer (\(reason)). Start it, or run this command on another member's machine")
     }
 
-    /// Nil unless standard output is an ordinary file.
-    private static var outputFile: stat? {
-        var status = stat()
-        return unsafe fstat(1, &status) == 0 && status.st_mode & S_IFMT == S_IFREG ? status : nil
+    /// Whether standard output is a file for the invitation, which is now private. Compose and ssh give the command a pipe instead, behind which the
+    /// shell has made a file with the user's umask.
+    private static func takesOutputFile(isAsked: Bool) -> Bool {
+        var (output, errors) = (stat(), stat())
+        guard unsafe fstat(1, &output) == 0, output.st_mode & S_IFMT == S_IFREG else { return false }
+        let isLog = unsafe output.st_size > 0 || fstat(2, &errors) == 0 && errors.st_ino == output.st_ino
+        return (isAsked || !isLog) && fchmod(1, 0o600) == 0
     }
 }

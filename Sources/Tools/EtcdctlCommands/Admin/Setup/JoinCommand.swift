@@ -153,10 +153,9 @@ struct JoinCommand {
     private func calling(_ members: [Etcdserverpb.Member], _ credentials: MachineCredentials) -> AdminContext {
         var connected: Invocation = invocation
         let voters: [Etcdserverpb.Member] = members.filter { !$0.isLearner && !$0.peerURLs.contains(setup.settings.peerURL.text) }
-        let hosts: [String] = voters.flatMap(\.peerURLs).compactMap { try? TransportURL($0).host }
-        _ = connected.supply(
-            "endpoints",
-            Set(hosts.map { credentials.settings.clientURL(at: $0).text } + voters.flatMap(\.clientURLs)).ordered().joined(separator: ","))
+        let derived = voters.flatMap(\.peerURLs).compactMap { (try? TransportURL($0)).flatMap(credentials.settings.clientURL(ofPeer:))?.text }
+        // An adopted member may serve clients elsewhere.
+        _ = connected.supply("endpoints", Set(derived + voters.flatMap(\.clientURLs)).ordered().joined(separator: ","))
         let files: [(String, String)] = [("cacert", credentials.authoritiesFile), ("cert", credentials.rootFile), ("key", credentials.rootFile)]
         for (flag, file) in files where !credentials.settings.isInsecure { _ = connected.supply(flag, file) }
         return AdminContext(calling: connected)

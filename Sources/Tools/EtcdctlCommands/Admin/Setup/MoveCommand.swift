@@ -62,7 +62,8 @@ enum MoveCommand {
     private static func check(_ given: [String: String], _ own: MachineSettings, _ credentials: MachineCredentials) throws(ExitError) {
         let members = credentials.members
         if let unknown = given.keys.ordered().first(where: { !members.map(\.name).contains($0) }) {
-            throw .refusal("this machine knows no member \(GoText.quote(unknown)), only \(members.map(\.name).joined(separator: ", "))")
+            let names = members.map(\.name).joined(separator: ", ")
+            throw .refusal("this machine knows no member \(GoText.quote(unknown)), only \(names). Correct the name, or leave it out here")
         }
         let after = members.map { member in (name: member.name, url: given[member.name].map(member.peerURLs[0].at) ?? member.peerURLs[0]) }
         for (name, url) in after {

@@ -52,7 +52,9 @@ final class PeerSurvey {
 
     /// What the members at these addresses have stored. Upstream members do not tell.
     func states(at urls: [TransportURL]) -> [TransportURL: Sitepb.MemberState] {
-        get("/members/state", at: urls).compactMapValues { try? Sitepb.MemberState(decoding: $0.get().accepted().body.span) }
+        // In one expression with the span, Swift 6.3 releases an answer that was never made if `accepted` throws.
+        let answers = get("/members/state", at: urls).compactMapValues { try? $0.get().accepted() }
+        return answers.compactMapValues { try? Sitepb.MemberState(decoding: $0.body.span) }
     }
 
     /// The answers to `MachinePage.state`. A member without credentials, or of the release 1519238d, gives none.

@@ -120,7 +120,8 @@ def test_members_follow_new_addresses_and_forget_the_override(site, numbers):
 
 def test_a_wrong_move_changes_nothing_and_a_mistyped_one_can_be_undone(site):
     machines = m1, m2, _ = site.found(3)
-    for word, cause in (("m9=10.0.0.1", "no member"), ("m1=192.0.2.1", "add --listen"), (f"m3={m2.address}", "would both be at"), ("m1", "incomplete")):
+    causes = {"m9=10.0.0.1": "no member", "m1=192.0.2.1": "add --listen", f"m3={m2.address}": "would both be at", "m1": "incomplete"}
+    for word, cause in causes.items():
         done = m1.admin("move", word, code=None)
         assert done.returncode and cause in done.stderr and not (m1.data / "credentials/moves").exists()
     m1.admin("move", f"m2={site.network}.99")
@@ -203,6 +204,7 @@ def test_join_the_log_and_doctor_name_the_port_that_keeps_learners_apart(site):
         for machine in machines:
             machine.start()
         m2.await_line("let this machine reach https://10.9.0.3:2380")
-        assert "cannot reach the other learner at https://10.9.0.3:2380" in " ".join(m1.run("etcdctl", "doctor", "--observe=1s", code=1).stdout.split())
+        findings = " ".join(m1.run("etcdctl", "doctor", "--observe=1s", code=1).stdout.split())
+        assert "cannot reach the other learner at https://10.9.0.3:2380" in findings
         network.link(hosts[1:2], hosts[2:], slownetwork.Link())
         await_voters(*machines)

@@ -11,6 +11,7 @@ from . import paths
 from .backup import Backup
 from .certificates import Authority, Security
 from .cluster import Cluster, Watching
+from .machines import Machines
 from .metad import Metad
 from .metrics import exposed, scrape
 from .pair import http as ask
@@ -136,6 +137,10 @@ class Services(contextlib.ExitStack):
             self.waiting.founding_flags = lambda: ["--initial-cluster", f"default={self.waiting.peer_url},other=http://127.0.0.1:{free_port()}"]
             self.waiting.spawn()
             until(lambda: ask(self.waiting.endpoint + "/livez")[0] == 200, self.waiting.log_tail)
+            site = stack.enter_context(Machines(folder))
+            [founder], self.learner = site.found(1, "--insecure"), site.machine(2)
+            self.learner.join(founder.invite(self.learner))
+            self.learner.start().await_line("a third member has to catch up first")
             self.push(stack.pop_all())
         return self
 
@@ -158,7 +163,8 @@ def metric_pages(services: Services, awaited: dict[str, set[str]]) -> dict[str, 
 
     def shown() -> dict[str, str]:
         return {
-            "etcd": "".join(map(scrape, (services.waiting, leader, services.secure, services.sites.east[0]))),
+            "etcd": "".join(map(scrape, (services.waiting, leader, services.secure, services.sites.east[0])))
+            + ask(f"http://{services.learner.address}:2379/metrics")[2],
             "etcd-proxy": "".join(proxy.get("/proxy/metrics")[2] for proxy in proxies),
             "etcd-discovery": scrape(services.discovery), "etcd-backup": scrape(services.backup), "etcd-confd": scrape(services.confd),
             "etcd-metad": services.metad.manage("GET", "/metrics").body.decode(),

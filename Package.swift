@@ -209,7 +209,7 @@ let modules: [(tier: Tier, optimization: Optimization, name: String, dependencie
     (
         .logic, .none, "EtcdctlCommands",
         [
-            "EtcdBase", "EtcdWire", "Storage", "MVCC", "StoreV2", "EtcdCoordination", "EtcdSystem", "EtcdNetwork", "EtcdHTTP", "TextFormats",
+            "EtcdBase", "EtcdWire", "Storage", "MVCC", "Auth", "StoreV2", "EtcdCoordination", "EtcdSystem", "EtcdNetwork", "EtcdHTTP", "TextFormats",
             "CommandLine", "Gateway", "Service", "EtcdClientCore", "Archives", "Kubernetes", "Exports", "MemberFlags", "DataFiles", "APIV2", "Doctor",
             "Console", "Offline", "Restoration", "BackupService", "KeyTools", "EtcdutlCommands", "CEtcdSystem",
         ]

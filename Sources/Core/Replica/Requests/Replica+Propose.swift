@@ -65,7 +65,7 @@ extension Replica {
         var client = client(of: request, loop)
         client.connection = caller.connection
         let call = request.tracking == nil ? nil : try callWindow.admit(TrackedCall(prefix: block.span.subscripted(request.prefixRange)))
-        guard let user = try user(caller, in: block) else {
+        guard let user = try user(caller, in: block) ?? certificateUser(caller, in: block) else {
             return try proposals.add(message, field: field, by: RawSpan(), authRevision: 0, call: call, for: client)
         }
         try proposals.add(message, field: field, by: user.name.span, authRevision: user.authRevision, call: call, for: client)

@@ -23,6 +23,12 @@ extension Replica {
         return try user(batch.caller(of: request), in: batch.block)
     }
 
+    /// As in etcd, a proposal names a certificate's user while authentication is disabled too, because it may be enabled before the entry is applied.
+    func certificateUser(_ caller: Caller, in block: ByteBlock) -> AuthenticatedUser? {
+        guard !caller.certificateName.isEmpty, state.auth.hasUser(block.span.subscripted(caller.certificateName)) else { return nil }
+        return AuthenticatedUser(name: Bytes(block, caller.certificateName), authRevision: state.auth.revision)
+    }
+
     /// Another member has answered the login already, and this one has not applied it yet. A barrier that is requested now is reached
     /// after the login: its entry was committed before the client had the token.
     mutating func postpone(_ request: Request, _ batch: RequestBatch) {
@@ -111,7 +117,9 @@ extension Replica {
 
 extension ReplicatedState {
     func requireUser(_ user: AuthenticatedUser?) throws(CallError) {
-        if auth.isEnabled, user == nil { throw .grpc(.userEmpty) }
+        guard auth.isEnabled else { return }
+        guard let user else { throw .grpc(.userEmpty) }
+        if auth.isRevoked(user.name.span) { throw .grpc(.permissionDenied) }
     }
 
     /// The user whom the client has proved to be. Requires that authentication is enabled.

@@ -1,3 +1,4 @@
+import Auth
 import EtcdBase
 import EtcdNetwork
 import EtcdSystem
@@ -11,7 +12,7 @@ struct CertificateUser {
     let authorityID: String
 
     /// With the two suffixes, the name fits into the 64 characters of a certificate's common name.
-    static let applicationLengthMax: Int = 46
+    static let applicationLengthMax: Int = 64 - CertificateUserName.suffixCount
 
     init(_ application: String, signedBy authority: KeyedCertificate) {
         (self.application, authorityID) = (application, authority.id)
@@ -20,10 +21,8 @@ struct CertificateUser {
 
     /// Nil for any other user.
     init?(_ name: String) {
+        guard MachineSettings.isName(name), CertificateUserName.hasForm(Array(name.utf8)) else { return nil }
         let parts = name.split(separator: ".", omittingEmptySubsequences: false)
-        guard MachineSettings.isName(name), parts.count > 2, parts.suffix(2).allSatisfy({ $0.count == 8 && $0.allSatisfy(\.isHexDigit) }) else {
-            return nil
-        }
         (self.name, application, authorityID) = (name, parts.dropLast(2).joined(separator: "."), String(parts[parts.count - 2]))
     }
 }

@@ -124,7 +124,8 @@ package final class TLSContext: @unchecked Sendable {
     private static func use(_ identity: TLSSettings.Identity, _ texts: [String: String], _ context: OpaquePointer) throws(TLSError) -> Certificate {
         let file = try CertificateFile(identity.certificateFile, texts: texts)
         let (certificates, leaf) = (try file.certificates(), try file.leaf())
-        let key = try CertificateFile(identity.keyFile, texts: texts).privateKey()
+        // One file with both is read once, because it may be replaced at any moment.
+        let key = try (identity.keyFile == identity.certificateFile ? file : CertificateFile(identity.keyFile, texts: texts)).privateKey()
         if let reason = leaf.keyKind.refusal { throw TLSError("the certificate in \(identity.certificateFile) cannot be used: \(reason)") }
         unsafe copenssl_ignore_key_usage(certificates[0].pointer)
         guard unsafe SSL_CTX_use_certificate(context, certificates[0].pointer) == 1 else {

@@ -9,6 +9,8 @@ import MemberFlags
 struct BackupSettings: Sendable {
     private let firstClient: ClientConfiguration
     private let passwordFile: String
+    /// The endpoints are those that this machine's credentials list.
+    private let followsMachine: Bool
     var storage: StorageSettings
     var interval: Interval
     var retention: Retention
@@ -50,12 +52,14 @@ struct BackupSettings: Sendable {
             CommandFlag("log-level", nil, .string, "info", "debug, info, warn or error"),
         ]
 
-    /// With the password that `--password-file` has now, because Kubernetes replaces that file when its Secret changes.
+    /// With the password that `--password-file` has now, because Kubernetes replaces that file when its Secret changes. Members of machines may have been
+    /// replaced or moved too.
     var client: ClientConfiguration {
         var client: ClientConfiguration = firstClient
         let isRegularFile: Bool = !passwordFile.isEmpty && (try? Files.kind(passwordFile)) == .file
         let password: String? = isRegularFile ? try? Variables.password(inFile: passwordFile, namedBy: "--password-file") : nil
         if let password, !password.isEmpty { client.password = password }
+        if followsMachine, let local = LocalLogin(endpoints: []) { client.endpoints = local.endpoints.map { Endpoint($0) } }
         return client
     }
 
@@ -84,6 +88,7 @@ struct BackupSettings: Sendable {
         storage = try StorageSettings(flags, environment: environment, isEncrypted: !flags.text("encrypt-to").isEmpty)
         firstClient = try Self.client(flags)
         passwordFile = flags.text("password-file")
+        followsMachine = !flags.isSet("endpoints") && LocalLogin(endpoints: [])?.endpoints == firstClient.endpoints.map(\.text)
         interval = flags.duration("interval")
         guard interval >= .seconds(10) else { throw Self.mistake("interval", flags.text("interval"), "must be at least 10s") }
         func count(_ name: String) -> Int { Int(clamping: flags.uint(name)) }

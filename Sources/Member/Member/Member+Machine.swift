@@ -37,6 +37,10 @@ extension Member {
             if let wait = membership?.promotionWait { lines.add(MetricsRegistry.text(wait.labels), 1.0) }
         }
         guard let membership else { return nil }
+        metrics.registry.collected("etcd_swift_moves", help: "1 for each address from etcd-admin move that the cluster has not stored yet.", .gauge) {
+            lines in
+            for (name, address) in membership.credentials.moves { lines.add(MetricsRegistry.text([("name", name), ("address", address)]), 1.0) }
+        }
         let requests = MachineAgent.Requests(
             serve: { [commands = clients.commands] in commands.post($0) }, redirect: { [work = peers.work] in work.post(.moves($0)) },
             restart: { [control] in control.post(.rejoins) })

@@ -59,6 +59,17 @@ extension Diagnosis {
         findings.append(Finding(.rotationUnderWay, .warning, rotating, evidence, cure: cure, commands: ["\(admin) rotate-ca finish"]))
     }
 
+    mutating func checkMoves() {
+        for member in answering {
+            let moves = (member.metrics?.series[.moves] ?? []).map { "\($0.label("name") ?? "")=\($0.label("address") ?? "")" }.ordered()
+            guard !moves.isEmpty else { continue }
+            let evidence = "\(member.label) has been told \(moves.joined(separator: " ")), and the cluster has not stored that"
+            let cure =
+                "Run the same move on every machine. To undo it, run move with the right address. See docs/guide/machines.md, \"Change addresses\"."
+            suspect(Finding(.moveUnderWay, .warning, [member.id], evidence, cure: cure))
+        }
+    }
+
     /// For a certificate that expires at `notAfter`, if that is a CA of `etcd-admin` or a link from one.
     func cure(ofAuthorityEndingAt notAfter: Int64) -> (cure: String, commands: [String])? {
         let series = facts.members.flatMap { $0.metrics?.series[.certificateExpiry] ?? [] }

@@ -20,11 +20,14 @@ extension Diagnosis {
             let left = Double(certificate.notAfter) - Double(facts.now)
             guard left < limits.certificateSeconds else { continue }
             let uses = all.filter { $0.certificate == certificate }
-            let owner = certificate.subject.isEmpty ? "a certificate" : "the certificate of \"\(certificate.subject)\""
+            let authority = self.cure(ofAuthorityEndingAt: certificate.notAfter)
+            // A link has the later CA's name, and ends with the earlier CA.
+            let subject = authority == nil ? certificate.subject : certificate.issuer
+            let owner = subject.isEmpty ? "a certificate" : "the certificate of \"\(subject)\""
             let when = left > 0 ? "expires in \(Self.time(left))" : "expired \(Self.time(-left)) ago"
             let evidence = "\(owner) \(when): \(uses.map(\.place).joined(separator: ", "))"
             let renewal = "Replace the certificate; members reload it without a restart. See docs/guide/security.md, \"Renew certificates\"."
-            let (cure, commands) = cure(ofAuthorityEndingAt: certificate.notAfter) ?? (renewal, [])
+            let (cure, commands) = authority ?? (renewal, [])
             let members = Set(uses.compactMap(\.member)).ordered()
             findings.append(
                 Finding(

@@ -54,6 +54,7 @@ package struct Diagnosis {
         checkQuotas()
         checkAwaitedVoter()
         checkRotation()
+        checkMoves()
         checkLostData()
         checkRestore()
         checkRollback()

@@ -35,6 +35,9 @@ package struct Finding {
         /// A learner has not promoted itself yet. The finding says whether it waits for a third member, another learner or the voters.
         /// - Severity: warning
         case awaitingVoter = "awaiting-voter"
+        /// A member dials another at an address from `etcd-admin move`, which that other member has not taken.
+        /// - Severity: warning
+        case moveUnderWay = "move-under-way"
         /// `etcd-admin rotate-ca start` has run, and `finish` has not. No machine can join until then.
         /// - Severity: warning
         case rotationUnderWay = "rotation-under-way"

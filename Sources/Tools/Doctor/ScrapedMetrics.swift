@@ -50,6 +50,7 @@ package struct ScrapedMetrics {
         case awaitsPromotion = "etcd_swift_awaits_promotion"
         case promotionWaits = "etcd_swift_promotion_waits"
         case rotation = "etcd_swift_ca_rotation"
+        case moves = "etcd_swift_moves"
         case waitsWithoutData = "etcd_swift_waits_without_data"
         case keptData = "etcd_swift_kept_data_bytes"
         case processManager = "etcd_swift_process_manager"

@@ -1,5 +1,6 @@
 import EtcdBase
 import EtcdNetwork
+import EtcdSystem
 import EtcdWire
 import MemberFlags
 import Testing

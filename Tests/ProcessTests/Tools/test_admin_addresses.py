@@ -1,7 +1,6 @@
 """Further names, other ports, NAT and changed addresses in a cluster of `etcd-admin init`."""
 
 import contextlib
-import os
 import socket
 import ssl
 
@@ -125,8 +124,34 @@ def test_a_wrong_move_changes_nothing_and_a_mistyped_one_can_be_undone(site):
         done = m1.admin("move", word, code=None)
         assert done.returncode and cause in done.stderr and not (m1.data / "credentials/moves").exists()
     m1.admin("move", f"m2={site.network}.99")
+    assert "move-under-way" in m1.run("etcdctl", "doctor", "--observe=500ms", code=1).stdout
     m1.admin("move", f"m2={m2.address}")
     await_move(machines)
+    metrics = {"ETCD_LISTEN_METRICS_URLS": f"http://{m1.address}:2381"}
+    assert "ETCD_LISTEN_METRICS_URLS has the old" in m1.admin("move", f"m1={site.network}.11", code=1, **metrics).stderr
+
+
+def test_the_only_survivor_is_rebuilt_at_the_new_addresses(site):
+    machines = m1, m2, m3 = site.found(3)
+    for number, machine in enumerate(machines, 11):
+        machine.stop()
+        machine.address = f"{site.network}.{number}"
+    m2.lose()
+    m3.lose()
+    m1.admin("move", *(f"{machine.name}={machine.address}" for machine in machines))
+    m1.admin("restore", "/members/m1")
+    m1.start()
+    for machine in (m2, m3):
+        machine.join(m1.invite(machine))
+        machine.start()
+    await_move(machines)
+
+
+def test_names_that_one_member_refuses_stay_on_no_member(site):
+    machines = site.found(3)
+    for machine in machines:
+        machines[0].admin("add-names", "lb.example", f"{machine.name}=192.0.2.1", code=1)
+    assert not any(shows(machine, "lb.example") for machine in machines)
 
 
 @contextlib.contextmanager
@@ -150,20 +175,20 @@ def found(first, *others):
 def test_a_member_without_its_address_names_the_command_and_backups_continue(site):
     with on_network(site, 1) as (_, [host], [m1]):
         found(m1)
-        backup = site.enter_context(m1.begin("etcd-backup", "--to=backups", "--interval=10s"))
-        site.callback(backup.kill)
-        until(lambda: os.listdir(site.folder / "backups"), m1.log)
+        host.spawn("backup", m1.programs / "etcd-backup", "--to", site.folder / "backups", "--interval=10s", variables=m1.variables)
+        until(lambda: list(site.folder.glob("backups/*.db")), lambda: host.log("backup"))
         host.run("ip", "address", "flush", "dev", "wire").check_returncode()
         host.run("ip", "address", "add", "10.9.0.7/24", "dev", "wire").check_returncode()
         m1.await_line("etcd-admin move m1=NEW_ADDRESS")
         m1.stop()
         assert "etcd-admin move m1=NEW_ADDRESS" in m1.run("etcd", code=1).stderr
+        assert "nobody could reach m1" in m1.admin("move", "m1=typo.invalid", code=1).stderr
         m1.address = "10.9.0.7"
         m1.admin("move", "m1=10.9.0.7")
         await_move([m1.start()])
-        earlier = set(os.listdir(site.folder / "backups"))
+        earlier = set(site.folder.glob("backups/*.db"))
         m1.ctl("put", "after", "move")
-        until(lambda: {name for name in os.listdir(site.folder / "backups") if name.endswith(".db")} - earlier, m1.log)
+        until(lambda: set(site.folder.glob("backups/*.db")) - earlier, lambda: host.log("backup"))
 
 
 @pytest.mark.system
@@ -172,7 +197,7 @@ def test_a_member_without_its_address_names_the_command_and_backups_continue(sit
 def test_a_machine_behind_nat_reaches_its_own_member_without_the_router(site, listen):
     with on_network(site, 1) as (_, _, [m1]):
         assert "add --listen" in m1.admin("init", "m1", "198.51.100.1", code=1).stderr
-        assert "--listen 10.9.0.2 is not" in m1.admin("init", "m1", "198.51.100.1", "--listen=10.9.0.2", code=1).stderr
+        assert "10.9.0.2 is not an address" in m1.admin("init", "m1", "198.51.100.1", "--listen=10.9.0.2", code=1).stderr
         m1.admin("init", "m1", "198.51.100.1", "--listen", listen)
         m1.start().ctl("put", "key", "first")
         assert m1.accepts("endpoint", "health", "--cluster")

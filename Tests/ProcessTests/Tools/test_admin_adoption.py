@@ -6,6 +6,7 @@ import signal
 
 import pytest
 
+from etcdtest import paths
 from etcdtest.certificates import Authority
 from etcdtest.machines import Machines, await_voters
 from etcdtest.waiting import until
@@ -149,12 +150,58 @@ def test_logins_are_enabled_by_the_user_and_an_adoption_can_be_undone(site):
     assert "first" in cluster.call(*cluster.certificate, "get", "key", machine=m1.start()).stdout
 
 
-def test_a_revocation_list_is_needed_on_later_members_too(site):
+@pytest.mark.parametrize("variable", ["CLIENT_CRL_FILE", "PEER_CRL_FILE"])
+def test_a_revocation_list_is_needed_on_later_members_too(site, variable):
     revocations = Authority(site.folder, "list").revocation_list(site.folder / "crl.pem")
-    cluster = Managed(site, 1, CLIENT_CRL_FILE=revocations).enable_logins()
+    cluster = Managed(site, 1, **{variable: revocations}).enable_logins()
     cluster.adopt()
     m2 = site.machine(2)
     invitation = cluster.machines[0].invite(m2)
-    assert "ETCD_CLIENT_CRL_FILE" in m2.join(invitation, code=1).stderr
-    m2.variables["ETCD_CLIENT_CRL_FILE"] = str(revocations)
+    assert f"ETCD_{variable}" in m2.join(invitation, code=1).stderr
+    m2.variables[f"ETCD_{variable}"] = str(revocations)
     m2.join(invitation)
+
+
+def test_a_demand_that_the_command_cannot_see_is_not_dropped(site):
+    cluster = Managed(site, 1).enable_logins()
+    [m1] = cluster.machines
+    with cluster.file(m1).open("a") as file:
+        file.write("ETCD_TRUSTED_CA_FILE=\nETCD_CLIENT_CERT_AUTH=\n")
+    assert "The running member demands client certificates" in m1.admin("init", KEY, code=1).stderr
+
+
+def test_the_end_of_the_demand_reaches_the_file_that_is_kept(site):
+    cluster = Managed(site, 1).enable_logins()
+    cluster.adopt()
+    [m1] = cluster.machines
+    m1.stop()
+    for file, line in ((cluster.file(m1), "ETCD_CLIENT_CERT_AUTH=true"), (m1.data / "credentials/settings", "demands-certificate: true")):
+        file.write_text(file.read_text().replace(line, ""))
+    cluster.call("--user=root:secret", "get", "key", machine=m1.start())
+    assert "demands-certificate" not in (m1.data / "credentials/ca-keys.pem").read_text()
+
+
+@pytest.mark.skipif(not paths.EARLIER.exists(), reason=".ci/earlier.sh builds the last release")
+def test_the_last_release_does_not_start_with_settings_that_it_would_ignore(site):
+    cluster = Managed(site, 1, CLIENT_CERT_AUTH="false").enable_logins()
+    cluster.adopt()
+    [m1] = cluster.machines
+    m1.stop()
+    m1.programs = paths.EARLIER.parent
+    done = m1.run("etcd", code=None)
+    assert done.returncode and "credentials/settings" in done.stderr
+
+
+@pytest.mark.skipif(not paths.EARLIER.exists(), reason=".ci/earlier.sh builds the last release")
+def test_a_member_of_the_last_release_is_upgraded_first(tmp_path):
+    with Machines(tmp_path, paths.EARLIER.parent) as site:
+        [m1] = Managed(site, 1).enable_logins().machines
+        m1.programs = paths.OURS.parent
+        assert "Restart the member with the release" in m1.admin("init", KEY, code=1).stderr
+
+
+def test_an_adoption_keeps_the_rollback_to_upstream_etcd(site):
+    cluster = Managed(site, 1, KEEP_BBOLT="true").enable_logins()
+    cluster.adopt()
+    [m1] = cluster.machines
+    assert "is possible, to etcd 3.5" in m1.ctl("cluster", "status") and "--max-learners" not in m1.log()

@@ -10,7 +10,7 @@ import pytest
 
 from etcdtest import metrics, paths
 from etcdtest.machines import Machines, await_voters
-from test_admin_setup import openssl, status
+from test_admin_setup import in_shell, openssl, status
 
 EXPIRY = "etcd_swift_tls_certificate_expiry_seconds"
 GO_CLIENT = paths.REFERENCE.parent / "etcdctl"
@@ -71,7 +71,8 @@ def test_a_certificate_has_its_own_user_and_is_revoked_with_it(site, tmp_path):
     assert "permission denied" in m1.as_client(*login, "get", "key", code=1).stderr
     assert m1.as_client(f"--user={first}:", "--password=", "get", "/app/a", code=None).returncode
     m1.ctl("user", "delete", first)
-    assert "permission denied" in m1.as_client(*login, "get", "/app/a", code=1).stderr
+    for words in (["get", "/app/a"], ["lease", "grant", "5"], ["lease", "revoke", "1"], ["member", "list"], ["alarm", "list"]):
+        assert "permission denied" in m1.as_client(*login, *words, code=None).stderr, words
     m1.as_client(*other, "get", "/app/a")
 
     m1.ctl("role", "add", "ops")
@@ -132,7 +133,7 @@ def test_a_given_ca_is_used_and_its_end_is_reported(site, tmp_path, key):
     m1.admin("rotate-ca", "finish", "--yes")
     m1.as_client(m1.root_login, "get", "key", cacert="given.pem")
     assert 4 * 86400 < expiries(m1)["ca-link"] <= 5 * 86400 < expiries(m1)["ca"]
-    assert "An earlier CA expires" in doctor(m1)
+    assert re.search(r'certificate of "[^"]*given" expires.*An earlier CA expires', doctor(m1))
 
 
 @pytest.mark.parametrize("length", [0, 1])
@@ -162,6 +163,25 @@ def test_an_unusable_ca_founds_nothing(site, tmp_path):
     assert not (m1.data / "credentials").exists() and not (tmp_path / "root.password").exists()
 
 
+def test_an_expired_ca_is_renewed_as_the_reference_says(site, tmp_path):
+    [m1] = site.found(1)
+    m1.stop()
+    keys, page = m1.data / "credentials/ca-keys.pem", (paths.ROOT / "docs/reference/machines-details.md").read_text()
+    commands = re.search(r"(?s)## An expired CA.*?\n\n((?: {4}[^\n]*\n)+)", page)[1]
+
+    def renew(days):
+        shutil.copy(keys, tmp_path / "ca-keys.pem")
+        in_shell(m1, commands.replace("3650", str(days))).check_returncode()
+        keys.write_text((tmp_path / "renewed-keys.pem").read_text())
+
+    renew(-1)
+    m1.start().await_line("ready to serve client requests")
+    assert "An expired CA" in m1.admin("rotate-ca", "start", code=1).stderr
+    renew(3650)
+    assert m1.value("key") == "first"
+    m1.as_client(m1.root_login, "get", "key")
+
+
 def test_the_kept_ca_rebuilds_a_cluster_for_its_applications(site, tmp_path):
     [m1] = site.found(1, "--ports=12379,12380")
     shutil.copy(tmp_path / "ca.pem", tmp_path / "first.pem")
@@ -189,6 +209,7 @@ def test_changes_wait_for_the_last_members_upgrade_and_finish_adds_the_link(tmp_
             if machine is m3:
                 for words in (["rotate-ca", "finish"], ["add-names", "lb"], ["move", f"m1={site.network}.11"]):
                     assert "First upgrade m3" in m1.admin(*words, code=1).stderr
+                assert "older release" in m3.admin("rotate-ca", "finish", code=1).stderr
             machine.stop()
             machine.programs = paths.OURS.parent
             assert machine.start().value("key") == "first"

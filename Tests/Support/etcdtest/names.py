@@ -141,6 +141,7 @@ class Services(contextlib.ExitStack):
             [founder], self.learner = site.found(1, "--insecure"), site.machine(2)
             self.learner.join(founder.invite(self.learner))
             self.learner.start().await_line("a third member has to catch up first")
+            self.learner.admin("move", f"m1={site.network}.11")
             self.push(stack.pop_all())
         return self
 

@@ -342,7 +342,7 @@ def _switch_authority(machine: Machine) -> None:
     context.load_cert_chain(files / "member.pem")
     stage = (files / "ca-keys.pem").read_bytes().replace(b"stage: introduced", b"stage: switched")
     with contextlib.closing(HTTPSConnection(machine.address, 2380, context=context, timeout=PATIENCE)) as connection:
-        connection.request("PUT", "/machine/authorities", stage)
+        connection.request("PUT", "/machine/authorities", b"version: 2\n" + stage)
         assert connection.getresponse().read() == b"changed"
 
 

@@ -13,13 +13,16 @@ extension MachineAgent {
     func answer(_ page: PeerPage) -> PeerAnswer {
         do {
             let isMember = page.owner.commonName.hasPrefix(MachineCredentials.memberPrefix)
+            let isCurrent = page.body.string.hasPrefix(MachinePage.versionLine)
             switch (page.method, MachinePage(rawValue: page.path), Invitation.Terms(page.owner)) {
             case ("POST", .join, var terms?):
                 terms.member.shared = credentials.settings.shared
-                return try admit(InvitationRule(terms: terms, cluster: cluster, removed: page.removed), isCurrent: !page.body.isEmpty)
+                return try admit(InvitationRule(terms: terms, cluster: cluster, removed: page.removed), isCurrent: isCurrent)
             case ("GET", .state, nil) where isMember:
                 let present = try credentials.authorities()
                 return .body(Bytes("stage: \(present.stage.rawValue)\nnewest: \(present.newest.id)\n"))
+            case ("PUT", _, nil) where isMember && !isCurrent:
+                return .status(403, "this etcd-admin is of an older release; upgrade its machine first")
             case ("PUT", .authorities, nil) where isMember: return try takeStage(page)
             case ("PUT", .names, nil) where isMember: return try takeNames(page)
             case ("PUT", .links, nil) where isMember: return try dropLinks(page)
@@ -78,7 +81,9 @@ extension MachineAgent {
 
     private func dropLinks(_ page: PeerPage) throws -> PeerAnswer {
         let present = try credentials.authorities()
-        guard let count = Int(page.body.string), count >= 0 else { return .status(400, "the request needs the number of links to keep") }
+        guard let count = Int([String: String](labelledIn: page.body.string)["keep"] ?? ""), count >= 0 else {
+            return .status(400, "the request needs the number of links to keep")
+        }
         guard present.stage == .settled else { return .status(422, "the CA is being rotated") }
         guard try store(present.keepingLinks(count), insteadOf: present) else { return .body(Bytes()) }
         logger.info("dropped links to earlier CAs", ["kept": .int(count), "from": .string(page.owner.commonName)])

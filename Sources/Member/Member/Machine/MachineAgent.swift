@@ -73,8 +73,12 @@ package final class MachineAgent: Sendable {
                 // Before the files are read, so that a change in between is seen the next time.
                 stamps = credentials.stamps
                 if hasMoved { return requests.restart() }
-                checked = now...now + (credentials.renew(logging: logger) ? 3600 : 60)
-                if let authorities = try? credentials.authorities() { show(authorities) }
+                var next = now + (credentials.renew(logging: logger) ? 3600 : 60)
+                if let authorities = try? credentials.authorities() {
+                    show(authorities)
+                    next = authorities.links(from: authorities.signer).map(\.notAfter).reduce(next, min)
+                }
+                checked = now...max(now, next)
             }
             let moves = credentials.moves
             let wanted = moves.isEmpty ? [:] : MoveRule(moves, membership.members()).addresses

@@ -130,7 +130,7 @@ final class MachineMembership: Sendable {
 
     private func isReadyToVote(_ learner: Etcdserverpb.Member) throws -> Bool {
         guard let stored = try learner.peerURLs.first.map(TransportURL.init) else { return false }
-        let url = credentials.moves[learner.name].map(stored.at) ?? stored
+        let url = credentials.movedURL(ofMember: learner.name, at: stored) ?? stored
         return try HTTP1ClientRequest(ofPeer: MachinePage.promotion.rawValue, timeout: Self.timeout).ask(url, dialer: dialer).get().body.string
             == "true"
     }

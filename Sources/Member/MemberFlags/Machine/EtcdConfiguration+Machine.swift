@@ -37,8 +37,8 @@ extension EtcdConfiguration {
             own.boundAddress.isOfOtherMachine
         else { return nil }
         let admin = ComposeEnvironment()?.adminCommand ?? "etcd-admin"
-        return
-            "\(own.boundAddress.hostText) is not an address of this machine. If the address has changed, run `\(admin) move \(own.name)=NEW_ADDRESS` "
-            + "on every member's machine, with NAME=ADDRESS for each member that has moved"
+        let lead = "\(own.boundAddress.hostText) is not an address of this machine. If the address has changed, run `\(admin) move \(own.name)="
+        guard own.listenAddress == nil else { return lead + "\(own.address) --listen NEW_ADDRESS` here" }
+        return lead + "NEW_ADDRESS` on every member's machine, with NAME=ADDRESS for each member that has moved"
     }
 }

@@ -20,7 +20,7 @@ package struct MachineAuthorities: Sendable, Equatable {
 
     package static let refusalDuringRotation: String =
         "the CA is being rotated. Run `etcd-admin rotate-ca finish`, and then invite the machine. That needs all members, so first run "
-        + "`etcd-admin remove NAME` for one that is lost"
+        + "`etcd-admin remove NAME` for one that is lost. Without a quorum, run `etcd-admin restore` with --without NAME instead"
 
     package private(set) var stage: Stage
     /// The oldest is first.

@@ -58,10 +58,18 @@ package struct MachineCredentials: Sendable, Equatable {
 
     // MARK: Members
 
+    private var storedMembers: [String: TransportURL] {
+        [String: String](labelledIn: (try? Files.read(membersFile, bytesMax: 1 << 20).string) ?? "").compactMapValues { try? TransportURL($0) }
+    }
+
+    /// The URL that a member has by `moves`. Nil if it has not moved. A log may lack a member's name, which is then empty.
+    package func movedURL(ofMember name: String, at url: TransportURL) -> TransportURL? {
+        (name.isEmpty ? storedMembers.first { $0.value == url }?.key : name).flatMap { moves[$0] }.map(url.at)
+    }
+
     /// As this member has last known them. With them, a machine that has lost its data still finds its cluster.
     package var members: [EtcdConfiguration.Member] {
-        let fields: [String: String] = .init(labelledIn: (try? Files.read(membersFile, bytesMax: 1 << 20).string) ?? "")
-        var urls = fields.compactMapValues { try? TransportURL($0) }
+        var urls = storedMembers
         for (name, address) in moves { urls[name] = urls[name]?.at(address) }
         urls = urls.filter { $0.value != settings.peerURL }
         urls[settings.name] = settings.peerURL
@@ -131,6 +139,8 @@ package struct MachineCredentials: Sendable, Equatable {
     @discardableResult
     package func renew() throws -> [String] {
         let authorities = try authorities()
+        // The user may have edited the settings, of which this file has a copy.
+        try write(settings.shared.text + authorities.text, to: keysFile)
         try write(authorities.certificatesText, to: authoritiesFile)
         let (signer, now) = (authorities.signer, Clock.wallNanoseconds / 1_000_000_000)
         func renews(_ file: String, name: String, unit: String?, hosts: [String], links: [AuthorityLink]) throws -> Bool {

@@ -10,9 +10,9 @@ package enum MachinePage: String, Sendable {
     case authorities = "/machine/authorities"
     /// PUT: the line `add` or `remove`, with further names.
     case names = "/machine/names"
-    /// PUT: the number of links to keep.
+    /// PUT: the line `keep`, with the number of links.
     case links = "/machine/links"
 
-    /// The body for `join`. The release 1519238d sends none, and would ignore links, names and shared settings.
-    package static let joinRequest: String = "version: 2\n"
+    /// Begins the body of each request. The tools of the release 1519238d send no such line, and would lose links, names and shared settings.
+    package static let versionLine: String = "version: 2\n"
 }

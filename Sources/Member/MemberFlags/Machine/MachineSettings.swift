@@ -15,6 +15,7 @@ package struct MachineSettings: Sendable, Equatable {
     /// Clients use neither TLS nor a login. Members always use TLS with each other.
     package var isInsecure: Bool = false
     package var shared: SharedMachineSettings = .init()
+    package var isAdopted: Bool = false
     /// Of an adopted member: the values of those `urlFlags` that do not follow from its address.
     private var keptURLs: [String: [TransportURL]] = [:]
     /// Of an adopted member: the hosts of its earlier certificates.
@@ -69,12 +70,13 @@ package struct MachineSettings: Sendable, Equatable {
 
     init(text: String, source: String) throws(UsageError) {
         let fields: [String: String] = .init(labelledIn: text)
-        guard let name = fields["name"], let address = fields["address"], let learner = fields["learner"].flatMap({ Bool($0) }),
+        guard let name = fields["name"] ?? fields["member"], let address = fields["address"], let learner = fields["learner"].flatMap({ Bool($0) }),
             let insecure = fields["insecure"].flatMap({ Bool($0) })
         else { throw UsageError("\(source) is damaged. It needs these lines: name: NAME, address: ADDRESS, learner: false, insecure: false") }
         do throws(UsageError) { try self.init(name: name, address: address) } catch { throw UsageError("\(source): \(error.message)") }
         (staysLearner, isInsecure, shared) = (learner, insecure, try SharedMachineSettings(text: text, source: source))
         try listen(on: fields["listen"] ?? "", origin: "\(source): the line \"listen\"")
+        isAdopted = fields["adopted"] == "true"
         keptHosts = (fields["hosts"] ?? "").split(separator: " ").map(String.init)
         for flag in Self.urlFlags {
             guard let list = fields[flag] else { continue }
@@ -84,11 +86,13 @@ package struct MachineSettings: Sendable, Equatable {
     }
 
     var text: String {
-        var lines = ["name: \(name)", "address: \(address)", "learner: \(staysLearner)", "insecure: \(isInsecure)"]
+        var lines = isAdopted ? ["adopted: true"] : []
         if let listenAddress { lines.append("listen: \(listenAddress.hostText)") }
         if !keptHosts.isEmpty { lines.append("hosts: " + keptHosts.joined(separator: " ")) }
         lines += Self.urlFlags.filter { keptURLs[$0] != nil }.map { "\($0): \(value(of: $0))" }
-        return lines.map { $0 + "\n" }.joined() + shared.text
+        let further = lines.map { $0 + "\n" }.joined() + shared.text
+        // The release 1519238d would ignore the further lines, and could become more open. Without the line `name`, it does not start.
+        return "\(further.isEmpty ? "name" : "member"): \(name)\naddress: \(address)\nlearner: \(staysLearner)\ninsecure: \(isInsecure)\n" + further
     }
 
     // MARK: Addresses
@@ -107,12 +111,6 @@ package struct MachineSettings: Sendable, Equatable {
 
     package var peerURL: TransportURL { urls(of: "initial-advertise-peer-urls")[0] }
     package var clientURLs: [TransportURL] { urls(of: "advertise-client-urls") }
-
-    /// Nil unless the member listens there in addition to its own address.
-    var loopbackClientURL: TransportURL? {
-        let url = clientURL(at: "127.0.0.1")
-        return !clientURLs.contains(url) && urls(of: "listen-client-urls").contains { $0 == url || $0 == url.at("0.0.0.0") } ? url : nil
-    }
 
     private func peerURL(at host: String) -> TransportURL { TransportURL(isTLS: true, host, shared.peerPort) }
     func clientURL(at host: String) -> TransportURL { TransportURL(isTLS: !isInsecure, host, shared.clientPort) }
@@ -176,6 +174,8 @@ package struct MachineSettings: Sendable, Equatable {
             // Each machine that joins is a learner for a while, and its tools call its own member.
             "max-learners": "8", "learner-serves-clients": "true",
         ]
+        // More learners would raise the cluster version, and end the rollback to upstream etcd for which that file is kept.
+        if isAdopted, Files.stamp(DataPaths(Files.directory(of: files.path)).goDatabase) != nil { flags["max-learners"] = nil }
         for flag in Self.urlFlags { flags[flag] = value(of: flag) }
         for side in isInsecure ? ["peer-"] : ["peer-", ""] {
             flags[side + "cert-file"] = files.memberFile

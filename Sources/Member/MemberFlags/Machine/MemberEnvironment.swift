@@ -39,8 +39,7 @@ package struct LocalLogin {
             guard given.allSatisfy({ known.contains($0.withoutOuterWhitespace) }) else { return nil }
         }
         own.declarePublicHost()
-        // A service reads its endpoints once, and the last one still works after a change of all addresses.
-        endpoints = ([own.clientURLs[0]] + others + (own.loopbackClientURL.map { [$0] } ?? [])).map(\.text)
+        endpoints = ([own.clientURLs[0]] + others).map(\.text)
         files = own.isInsecure ? nil : (credentials.authoritiesFile, credentials.rootFile)
     }
 }

@@ -9,8 +9,8 @@ package struct SharedMachineSettings: Sendable, Equatable {
     package var demandsCertificate: Bool = false
     /// Only the certificates that `etcd-admin` has issued name a user, because no certificate did before the adoption.
     package var ignoresForeignLogins: Bool = false
-    /// The adopted member had a revocation list for clients, so every member needs one.
-    package var needsRevocations: Bool = false
+    /// The variables in which the adopted member had revocation lists. Every member needs them.
+    package var revocationVariables: [String] = []
     /// Without a retention, old revisions fill the quota.
     package var compactionRetention: String = "1h"
     package var compactionMode: String = "periodic"
@@ -35,7 +35,7 @@ package struct SharedMachineSettings: Sendable, Equatable {
         }
         if let ports = fields["ports"] { try setPorts(ports, origin: "\(source): the line \"ports\"") }
         (demandsCertificate, ignoresForeignLogins) = (try isOn("demands-certificate"), try isOn("ignores-foreign-logins"))
-        needsRevocations = try isOn("needs-revocations")
+        revocationVariables = (fields["revocation-lists"] ?? "").split(separator: " ").map(String.init)
         compactionRetention = fields["auto-compaction-retention"] ?? compactionRetention
         compactionMode = fields["auto-compaction-mode"] ?? compactionMode
     }
@@ -43,7 +43,8 @@ package struct SharedMachineSettings: Sendable, Equatable {
     private var lines: [String] {
         [
             "ports: \(clientPort),\(peerPort)", "demands-certificate: \(demandsCertificate)", "ignores-foreign-logins: \(ignoresForeignLogins)",
-            "needs-revocations: \(needsRevocations)", "auto-compaction-retention: \(compactionRetention)", "auto-compaction-mode: \(compactionMode)",
+            "revocation-lists: \(revocationVariables.joined(separator: " "))", "auto-compaction-retention: \(compactionRetention)",
+            "auto-compaction-mode: \(compactionMode)",
         ]
     }
 

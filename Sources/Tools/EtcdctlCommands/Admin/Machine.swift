@@ -83,17 +83,17 @@ final class Machine {
 
     /// At the address that `move` has given it, if the cluster has not stored that yet.
     func moved(_ listed: Etcdserverpb.Member) -> Etcdserverpb.Member {
-        guard let address = settings.credentials?.moves[listed.name], let url = try? listed.peerURLs.first.map(TransportURL.init) else {
-            return listed
-        }
+        guard let stored = try? listed.peerURLs.first.map(TransportURL.init),
+            let url = settings.credentials?.movedURL(ofMember: listed.name, at: stored)
+        else { return listed }
         var member = listed
-        member.peerURLs = [url.at(address).text]
+        member.peerURLs = [url.text]
         return member
     }
 
     /// The peer URLs of the initial members and of those in this member's log, and this member's own.
     var knownURLs: [TransportURL] {
-        let logged: [String] = ((try? directories())?.loggedMembers ?? []).flatMap(\.peerURLs)
+        let logged: [String] = ((try? directories())?.loggedMembers ?? []).map(moved).flatMap(\.peerURLs)
         let all: [TransportURL] = settings.initialCluster.flatMap(\.peerURLs) + logged.compactMap { try? TransportURL($0) }
         return Set(all + settings.advertisePeerURLs).ordered { $0.text < $1.text }
     }

@@ -19,7 +19,7 @@ struct ReplacedCluster {
         (self.machine, self.owner) = (machine, owner)
         running = RunningMembers(
             all.filter { one in owner.map { $0.cluster == one.cluster } ?? one.members.contains(where: machine.isOwn) }, machine.peers)
-        members = directories.loggedMembers ?? running.answers.first?.members ?? []
+        members = (directories.loggedMembers ?? running.answers.first?.members ?? []).map(machine.moved)
         let state: Sitepb.MemberState? = machine.member.peerURLs.lazy.compactMap { [running] in running.states[$0] }.first
         own = state.map(StoredAmount.init) ?? StoredAmount(directory: machine.settings.dataDirectory)
     }

@@ -1,4 +1,5 @@
 import CommandLine
+import Doctor
 import EtcdBase
 import EtcdClientCore
 import EtcdNetwork
@@ -6,6 +7,7 @@ import EtcdSystem
 import EtcdWire
 import KeyTools
 import MemberFlags
+import Service
 
 /// Collects the steps that are missing before a member can be adopted without an outage, and without becoming more open.
 struct AdoptionChecks {
@@ -86,6 +88,7 @@ struct AdoptionChecks {
         else { return nil }
         do throws(UsageError) {
             var settings = try MachineSettings(name: flags.name, address: peer.host)
+            settings.isAdopted = true
             try settings.shared.setPorts("\(client.port),\(peer.port)", origin: "the pair of advertised ports")
             if settings.boundAddress.isOfOtherMachine { try settings.listen(on: flags.listenPeerURLs[0].host, origin: "ETCD_LISTEN_PEER_URLS") }
             for flag in MachineSettings.urlFlags { settings.keep(given.urls(flag), as: flag) }
@@ -94,7 +97,8 @@ struct AdoptionChecks {
             settings.keptHosts = Set(hosts.filter { !$0.isEmpty && !$0.contains { $0.isWhitespace || $0 == "," } }).ordered()
             settings.shared.demandsCertificate = flags.clientSecurity.authoritiesFile != nil
             settings.shared.ignoresForeignLogins = !flags.clientSecurity.requiresClientCertificate
-            settings.shared.needsRevocations = flags.clientSecurity.revocationsFile != nil
+            let lists = ["ETCD_CLIENT_CRL_FILE": flags.clientSecurity.revocationsFile, "ETCD_PEER_CRL_FILE": flags.peerSecurity.revocationsFile]
+            settings.shared.revocationVariables = lists.compactMapValues { $0 }.keys.ordered()
             let compacts = flags.autoCompaction != .off
             settings.shared.compactionRetention = compacts ? given.text("auto-compaction-retention") : "0"
             if compacts, given.text("auto-compaction-mode") == "revision" { settings.shared.compactionMode = "revision" }
@@ -122,10 +126,32 @@ struct AdoptionChecks {
         for (other, failure) in peers.failures.ordered(by: { $0.key.text < $1.key.text }) {
             note("Start or remove the member at \(other.text), or let it accept the CA's new certificates (\(failure))")
         }
+        if let commit = build(of: trial), commit != Release.commit {
+            note("Restart the member with the release of this etcd-admin, \(Release.commit). It runs \(commit)")
+        }
+        if !trial.settings.shared.demandsCertificate, rejectsAnonymousClients(trial) {
+            note("The running member demands client certificates, and the settings that this command sees do not. Put all its settings in one file")
+        }
         let root = TLSSettings.Identity(certificateFile: trial.rootFile, keyFile: trial.rootFile)
         let admin = calling(invocation, trusting: trial.authoritiesFile, as: root)
         if try !admin.patiently("ask whether logins are enabled", Self.hasLogins) { note(loginStep) }
         return own.members
+    }
+
+    /// The commit from which the running member was built. Nil if it does not tell.
+    private func build(of trial: MachineCredentials) -> String? {
+        let outcome = PeerSurvey(as: trial.peerTLS, from: nil).send("GET", "/metrics", to: trial.settings.clientURLs[0])
+        guard let page = try? outcome.get().body.array else { return nil }
+        return ScrapedMetrics(page: page).labels(.build, "commit").first
+    }
+
+    private func rejectsAnonymousClients(_ trial: MachineCredentials) -> Bool {
+        var tls = trial.peerTLS
+        tls.identity = nil
+        guard case .failure(let failure) = PeerSurvey(as: tls, from: nil).send("GET", "/version", to: trial.settings.clientURLs[0]) else {
+            return false
+        }
+        return failure.description.contains("certificate required")
     }
 
     /// Completes the list of steps when there are no credentials to ask with. The member may not answer such a client.

@@ -87,6 +87,11 @@ enum InviteCommand {
             if let answer = machine.peers.ask(machine.member.peerURLs).first, answer.sender != nil { return answer }
             Waker().park(until: Clock.now + .milliseconds(250))
         }
+        if machine.peers.failures.isEmpty, machine.settings.credentials?.moves[machine.name] != nil {
+            throw .refusal(
+                "the cluster has not stored the new address of \(machine.name), which needs a quorum. Run the same move on the other machines. If they "
+                    + "are lost, restore the cluster here, even if you have done so before the move")
+        }
         let reason: String = machine.peers.failures.values.first ?? "it has not received the cluster's data"
         throw .refusal("this machine's member \(machine.name) does not answer (\(reason)). Start it, or run this command on another member's machine")
     }

@@ -121,7 +121,7 @@ struct JoinCommand {
             var (failures, statuses): ([String], Set<Int>) = ([], [])
             for url in invitation.peerURLs {
                 let outcome: RemoteAnswer.Outcome = PeerSurvey(as: invitation.tls, from: setup.settings.source)
-                    .send("POST", MachinePage.join.rawValue, body: Bytes(MachinePage.joinRequest), to: url)
+                    .send("POST", MachinePage.join.rawValue, body: Bytes(MachinePage.versionLine), to: url)
                 do throws(RemoteFailure) { return (try outcome.get().accepted().body.string, url) } catch { failures.append("\(url.text): \(error)") }
                 statuses.insert((try? outcome.get().status) ?? 0)
             }

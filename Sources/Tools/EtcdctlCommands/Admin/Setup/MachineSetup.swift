@@ -53,7 +53,9 @@ struct MachineSetup {
     /// Finds a command that is run on the wrong machine.
     static func checkAddress(_ settings: MachineSettings) throws(ExitError) {
         guard settings.boundAddress.isOfOtherMachine else { return }
-        guard settings.listenAddress == nil else { throw .refusal("--listen \(settings.boundAddress.hostText) is not an address of this machine") }
+        guard settings.listenAddress == nil else {
+            throw .refusal("\(settings.boundAddress.hostText) is not an address of this machine. Give its own IP address with --listen")
+        }
         throw .refusal(
             "\(settings.address), the address of \(settings.name), is not an address of this machine. If others reach the machine there through "
                 + "NAT, add --listen with its own IP address")
@@ -61,8 +63,8 @@ struct MachineSetup {
 
     /// Without the list, this member would accept certificates that the others reject.
     func checkRevocations(of shared: SharedMachineSettings) throws(ExitError) {
-        guard shared.needsRevocations, environment.variables["ETCD_CLIENT_CRL_FILE"] == nil else { return }
-        throw .refusal("this cluster's members have a revocation list. Copy it to this machine, and name it in ETCD_CLIENT_CRL_FILE")
+        guard let name = shared.revocationVariables.first(where: { environment.variables[$0] == nil }) else { return }
+        throw .refusal("this cluster's members have a revocation list in \(name). Copy it to this machine, and set that variable")
     }
 
     private static func dataDirectory(for settings: MachineSettings, _ environment: MemberEnvironment, _ owner: FileOwner?) throws(ExitError)

@@ -51,7 +51,7 @@ struct MemberRound {
         var hasChanged = false
         for recipient in recipients {
             // The own member replaces the certificate's file while this command runs.
-            let outcome = PeerSurvey(as: credentials).send("PUT", page.rawValue, body: Bytes(body), to: recipient.url)
+            let outcome = PeerSurvey(as: credentials).send("PUT", page.rawValue, body: Bytes(MachinePage.versionLine + body), to: recipient.url)
             do throws(RemoteFailure) { hasChanged = try !outcome.get().accepted().body.isEmpty || hasChanged } catch {
                 let place = (try? outcome.get().status) == 409 ? "on the machine of \(recipient.label)" : "again"
                 throw ExitError(ExitError.Status.error, "\(recipient.label) has not taken this step: \(error). Run this command \(place)")

@@ -1,5 +1,6 @@
 import CommandLine
 import EtcdBase
+import EtcdNetwork
 import EtcdSystem
 import KeyTools
 import MemberFlags
@@ -49,10 +50,12 @@ enum MoveCommand {
         let moved = try usage { () throws(UsageError) in
             try present.moved(to: given[present.name] ?? present.address, listeningOn: listen, origin: "--listen")
         }
-        for name in MachineSettings.ownVariables where name.hasSuffix("_URLS") {
+        let outdated = Set([present.address, present.boundAddress.hostText]).subtracting([moved.address, moved.boundAddress.hostText, "0.0.0.0"])
+        for name in variables.names
+        where name.hasSuffix("_URLS") && ["ETCD_LISTEN_", "ETCD_ADVERTISE_", "ETCD_INITIAL_"].contains(where: name.hasPrefix) {
             let hosts = ((try? TransportURL.list(variables[name] ?? "")) ?? []).map(\.host)
-            let isOutdated = moved.address != present.address && hosts.contains(present.address)
-            guard isOutdated || name == "ETCD_INITIAL_ADVERTISE_PEER_URLS" && !hosts.isEmpty && !hosts.contains(moved.address) else { continue }
+            let isOtherPeerURL = name == "ETCD_INITIAL_ADVERTISE_PEER_URLS" && !hosts.isEmpty && !hosts.contains(moved.address)
+            guard isOtherPeerURL || hosts.contains(where: outdated.contains) else { continue }
             throw .refusal("\(name) has the old address, and takes precedence. Correct or remove it, and then run this command")
         }
         try MachineSetup.checkAddress(moved)
@@ -60,6 +63,11 @@ enum MoveCommand {
     }
 
     private static func check(_ given: [String: String], _ own: MachineSettings, _ credentials: MachineCredentials) throws(ExitError) {
+        for (name, address) in given.ordered(by: { $0.key < $1.key }) {
+            do throws(ResolveError) { _ = try Resolver.resolveNow(address, port: 0) } catch {
+                throw .refusal("nobody could reach \(name) at \(address) (\(error)). Correct that name, or add it to DNS first")
+            }
+        }
         let members = credentials.members
         if let unknown = given.keys.ordered().first(where: { !members.map(\.name).contains($0) }) {
             let names = members.map(\.name).joined(separator: ", ")

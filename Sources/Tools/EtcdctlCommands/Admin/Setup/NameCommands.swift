@@ -33,7 +33,13 @@ enum NameCommands {
         let present = try withFiles(credentials.authorities).names
         let members = try MemberRound(admin, machine, credentials, for: "a change of names")
         if adds { try check(names, beside: present, members) }
-        guard try members.send(.names, "\(adds ? "add" : "remove"): \(names.text)\n") || adds else {
+        let hasChanged: Bool
+        do throws(ExitError) { hasChanged = try members.send(.names, "\(adds ? "add" : "remove"): \(names.text)\n") } catch {
+            // The members that have taken the names give them back.
+            if adds { _ = try? members.send(.names, "remove: \(names.filter { !present.contains($0) }.text)\n") }
+            throw error
+        }
+        guard hasChanged || adds else {
             throw .refusal("the cluster has none of these names. It has \(present.isEmpty ? "no further name" : present.text)")
         }
         let now = try withFiles(credentials.authorities).names

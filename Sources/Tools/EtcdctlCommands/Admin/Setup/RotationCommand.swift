@@ -45,6 +45,11 @@ struct RotationCommand {
         admin = try AdminContext(invocation)
         (machine, credentials) = try Machine.withCredentials(admin, for: "rotate-ca")
         present = try withFiles(credentials.authorities)
+        guard present.signer.secondsLeft > 0 else {
+            throw .refusal(
+                "the CA expired at \(Self.date(present.signer.owner.notAfter)), so no member accepts this command. Check the clock, or see "
+                    + "docs/reference/machines-details.md, \"An expired CA\"")
+        }
     }
 
     private func round() throws(ExitError) -> MemberRound { try MemberRound(admin, machine, credentials, for: "a rotation") }
@@ -99,7 +104,7 @@ struct RotationCommand {
         guard count >= 0 else { throw .arguments("--keep is \(count): give 0 or more") }
         guard present.stage == .settled else { throw .refusal("the CA is being rotated. Run `rotate-ca finish` first") }
         let members = try round()
-        let hasChanged = try members.send(.links, "\(count)")
+        let hasChanged = try members.send(.links, "keep: \(count)\n")
         let links = present.links(from: present.newest)
         for link in links.dropFirst(count) { Terminal.print("Dropped the link from \(link.signer). A ca.pem with only that CA no longer works\n") }
         for link in links.prefix(count) { Terminal.print("Kept the link from \(link.signer), which expires at \(Self.date(link.notAfter))\n") }
@@ -115,8 +120,7 @@ struct RotationCommand {
         let (before, after) = (both.links(from: both.oldest), both.links(from: both.newest))
         guard after.count <= before.count else { return nil }
         let name = after.isEmpty ? "\"\(both.oldest.owner.commonName)\"" : before[after.count - 1].signer
-        let cause = after.isEmpty && both.oldest.secondsLeft <= 0 ? "has expired" : "has a path length that forbids a link to the new CA"
-        return "The CA \(name) \(cause), so applications that have only that CA will reject the members"
+        return "The CA \(name) has a path length that forbids a link to the new CA, so applications that have only that CA will reject the members"
     }
 
     private func checkNobodyIsCutOff(by both: MachineAuthorities) throws(ExitError) {

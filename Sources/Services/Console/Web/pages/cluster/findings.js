@@ -29,6 +29,7 @@ const FINDINGS = {
   "restore-under-way": ["A restore is not complete"],
   "data-lost": ["The cluster has lost its data"],
   "awaiting-voter": ["A learner waits for its promotion"],
+  "move-under-way": ["A change of addresses is not complete"],
   "rotation-under-way": ["A rotation of the CA is not finished"],
   "member-down": ["A member is down"],
   "member-cut-off": ["A member is cut off"],

@@ -71,7 +71,8 @@ services:
     volumes: ["./backups:/etcd-data", "etcd:/member:ro", "./certificates:/etc/etcd:ro"]
     environment:
       ETCD_BACKUP_TO: ${ETCD_BACKUP_TO:-/etcd-data}
-      # It logs in with the credentials in the member's volume.
+      # Without a scheme, it follows your own TLS settings. After init or join, it finds the members and its login in the member's volume.
+      ETCD_BACKUP_ENDPOINTS: ${ETCD_BACKUP_ENDPOINTS:-${MACHINE_IP:+127.0.0.1:2379}}
       ETCD_DATA_DIR: /member
       NO_PROXY: "*"
       ETCDCOMPOSE_COMMAND: docker compose

@@ -11,7 +11,7 @@ import textwrap
 
 import manual
 from etcdtest import paths
-from etcdtest.waiting import until
+from etcdtest.waiting import PATIENCE, until
 
 RESTORE_MEMBER = """m2$ etcd-admin restore-member m2 --founders m2=http://10.0.0.2:2380 --data-dirs /var/lib/etcd --owner $(id -u etcd):$(id -g etcd)
 m2$ systemctl start etcd"""
@@ -54,6 +54,8 @@ def install(machines, heading):
 class Terminal:
     """Each command gets a new shell, so the variables that it has set are kept in a file."""
 
+    interface, reboot = "eth0", "systemctl restart --no-block etcd"
+
     def __init__(self, name, machine):
         self.name, self.machine, self.journal = name, machine, machine.journal
 
@@ -67,6 +69,15 @@ class Terminal:
             }} 2>&1 || exit
             declare -p $(compgen -v | grep -vxF "$known" | grep '^[A-Z]') HOME >{file}""")
         return done.returncode, done.stdout + done.stderr
+
+    def in_network(self, command):
+        words = ["nsenter", f"--target={self.machine.first}", "--net", "sh", "-c", command]
+        return subprocess.check_output(words, stdin=subprocess.DEVNULL, text=True, timeout=PATIENCE)
+
+    def erase(self):
+        """Leaves the machine as it was after the installation."""
+        self.machine.run("systemctl disable --now etcd && rm -r /var/lib/etcd")
+        (self.machine.home / "../etc/default/etcd").write_text((paths.ROOT / "Configs/etcd.env").read_text())
 
 
 def follow(machines, *steps):

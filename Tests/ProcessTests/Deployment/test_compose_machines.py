@@ -60,7 +60,6 @@ def engines(engine):
         found = dict(zip(NAMES, [engine, *started], strict=True))
         for name, one in found.items():
             one.do("ip", "link", "add", "lan", "up", "type", "veth", "peer", "name", name, "netns", switch.pid)
-            one.do("ip", "address", "add", f"{manual.ADDRESSES[name]}/24", "dev", "lan")
             subprocess.run(["nsenter", f"--net=/proc/{switch.pid}/ns/net", "ip", "link", "set", name, "up", "master", "switch"], check=True)
         yield found
 
@@ -76,6 +75,7 @@ def machines(engines, tmp_path):
             found[name].folder.mkdir()
             shutil.copy(paths.ROOT / "compose/examples/machine.yml", found[name].folder / "compose.yaml")
             found[name].use_web_proxy()
+            machines_guide.set_address(Terminal(name, found[name]), manual.ADDRESSES[name])
         yield found
 
 
@@ -129,6 +129,7 @@ class Terminal:
 
     name: str
     machine: Checkout
+    interface, reboot = "lan", "docker compose restart"
 
     def run(self, command):
         done = self.machine.run(f"set -o pipefail; {{ {machines_guide.with_compose(command)}\n}} 2> ../errors.txt || {{ cat ../errors.txt; false; }}")
@@ -136,6 +137,12 @@ class Terminal:
 
     def journal(self):
         return self.machine.logs()
+
+    def in_network(self, command):
+        return self.machine.do(command)
+
+    def erase(self):
+        self.machine.do("docker compose kill && docker compose down --volumes")
 
 
 @pytest.mark.bounded(1200)
@@ -167,7 +174,7 @@ def test_a_cluster_moves_from_one_machine_to_three_and_survives_the_loss_of_one(
 
 
 @pytest.mark.bounded(1200)
-def test_a_new_cluster_starts_with_tls_and_a_password(machines, tmp_path):
+def test_a_new_cluster_starts_with_tls_and_a_password_and_is_adopted(machines, tmp_path):
     hosts = ",".join(manual.ADDRESSES[name] for name in NAMES)
     machines["m1"].do(f"etcdutl certificates --dir {tmp_path}/certificates --hosts {hosts},127.0.0.1,localhost --clients root m1 m2 m3")
     follow(machines, "name-the-members")
@@ -184,6 +191,9 @@ def test_a_new_cluster_starts_with_tls_and_a_password(machines, tmp_path):
     undo_restore(machines, earlier)
     assert read(machines["m3"], "hello") == "later"
     machines["m1"].refused("etcdctl --endpoints https://10.0.0.2:2379 --cacert certificates/ca.pem --command-timeout 1s get hello")
+    for machine in machines.values():
+        shutil.copy(tmp_path / "certificates/ca-key.pem", machine.folder)
+    machines_guide.adopt({name: Terminal(name, machine) for name, machine in machines.items()}, "later")
 
 
 @only_long

@@ -1,20 +1,27 @@
 """The Debian package, installed on minimal machines by the manual's commands. `make test-dist` adds Tests/DistTests, which take longer."""
 
 import os
+import shutil
 
 import pytest
 
 import debian
 import installation
 import machines_guide
+import manual
 from etcdtest import paths
 from etcdtest.waiting import until
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0 and "PACKAGES" not in os.environ, reason="only root can start containers")
 
 
-def test_the_package_runs_a_cluster_by_the_manual(tmp_path):
-    with debian.machines(4, installation.packages(tmp_path / "release", "--only=deb")) as machines:
+@pytest.fixture(scope="module")
+def release(tmp_path_factory):
+    return installation.packages(tmp_path_factory.mktemp("packages") / "release", "--only=deb")
+
+
+def test_the_package_runs_a_cluster_by_the_manual(release):
+    with debian.machines(4, release) as machines:
         installation.install(machines.values(), "Debian package")
         first = machines["m1"]
         assert first.attempt("command -v swift").returncode != 0
@@ -31,14 +38,29 @@ def test_no_source_makes_the_compiler_store_the_length_of_its_path():
 
 
 @pytest.mark.bounded(1200)
-def test_a_cluster_that_init_founds_lives_through_the_guide(tmp_path):
-    with debian.machines(4, installation.packages(tmp_path / "release", "--only=deb")) as machines:
+def test_a_cluster_that_init_founds_lives_through_the_guide(release):
+    with debian.machines(4, release) as machines:
         installation.install(machines.values(), "Debian package")
         machines_guide.live_through({name: installation.Terminal(name, machine) for name, machine in machines.items()})
 
 
-def test_one_command_schedules_backups_that_restore_finds(tmp_path):
-    with debian.machines(1, installation.packages(tmp_path / "release", "--only=deb")) as machines:
+@pytest.mark.bounded(600)
+def test_a_cluster_with_the_manuals_certificates_and_logins_is_adopted(release):
+    with debian.machines(3, release) as machines:
+        installation.install(machines.values(), "Debian package")
+        installation.start_three_members(machines)
+        create, *install = manual.procedures()["security.md#make-certificates"]
+        machines["m1"].run(create.text)
+        for name in ("m2", "m3"):
+            shutil.copytree(machines["m1"].home / "certificates", machines[name].home / "certificates")
+        installation.follow(
+            machines, *(f"m1,m2,m3$ {command.text}" for command in install), "security.md#tls-for-clients", "security.md#tls-between-members",
+            "security.md#users-and-roles", "m1,m2,m3$ unset ${!ETCD*} && cp certificates/ca-key.pem .")
+        machines_guide.adopt({name: installation.Terminal(name, machine) for name, machine in machines.items()}, "world")
+
+
+def test_one_command_schedules_backups_that_restore_finds(release):
+    with debian.machines(1, release) as machines:
         installation.install(machines.values(), "Debian package")
         first = machines["m1"]
         terminals = {"m1": installation.Terminal("m1", first)}

@@ -167,6 +167,7 @@ test-helm: release ## check the Helm chart and run it (needs root)
 	Tests/HelmTests/OnNode/run.sh
 
 # Decodes its snapshot, restores deleted objects, switches sites, and lets kubeadm upgrade and roll back.
+# Also rotates the CA, moves, rebuilds and adopts a cluster while it writes.
 test-kubernetes: release ## run a real kube-apiserver on a member (needs root)
 	@Sources/Scripts/setup.sh tests kubernetes-api
 	@.ci/kubernetes.sh

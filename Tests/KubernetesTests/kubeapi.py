@@ -66,10 +66,11 @@ def path_of(folder: str) -> str:
 
 
 class APIServer:
-    """With `is_hardened` it encrypts Secrets, and stores custom resources as CBOR."""
+    """With `is_hardened` it encrypts Secrets, and stores custom resources as CBOR. `members` may be URLs. `prefix` goes before the command."""
 
-    def __init__(self, members: Server | Sequence[Server], directory: pathlib.Path, is_hardened: bool, more_flags: Sequence[str] = ()) -> None:
-        endpoints = members.endpoint if isinstance(members, Server) else ",".join(member.endpoint for member in members)
+    def __init__(self, members: Server | Sequence[Server | str], directory: pathlib.Path, is_hardened: bool, more_flags: Sequence[str] = (),
+                 prefix: Sequence[str] = ()) -> None:
+        endpoints = ",".join(one if isinstance(one, str) else one.endpoint for one in ([members] if isinstance(members, Server) else members))
         authority = Authority(directory)
         serving = authority.issue("apiserver")
         self.port, self.token, self.log = free_port(), secrets.token_hex(16), directory / "apiserver.log"
@@ -91,7 +92,7 @@ class APIServer:
                 "resources": [{"resources": ["secrets"], "providers": [provider]}]}))
             flags += [f"--encryption-provider-config={directory / 'encryption.json'}", "--feature-gates=CBORServingAndStorage=true"]
         with self.log.open("wb") as log:
-            self.process = subprocess.Popen([PROGRAM, *flags], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            self.process = subprocess.Popen([*prefix, PROGRAM, *flags], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def close(self) -> None:
         self.process.kill()
@@ -135,10 +136,13 @@ class APIServer:
         """A new kind is served a moment after its definition."""
         until(lambda: self.call("POST", collection, thing)[0] in (201, 409), lambda: f"{thing['kind']}: {self.call('POST', collection, thing)}")
 
-    def fill(self) -> None:
+    def wait_ready(self) -> None:
         until(lambda: self.process.poll() is not None or self.call("GET", "/readyz")[0] == 200,
               lambda: self.log.read_text()[-3000:], 4 * PATIENCE, 0.5)
         assert self.process.poll() is None, self.log.read_text()[-3000:]
+
+    def fill(self) -> None:
+        self.wait_ready()
         self.create("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", _DEFINITION)
         self.create("/api/v1/namespaces", _object("v1", "Namespace", NAMESPACE))
         for collection, thing in OBJECTS.values():

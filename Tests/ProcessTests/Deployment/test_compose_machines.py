@@ -194,6 +194,7 @@ def test_a_new_cluster_starts_with_tls_and_a_password_and_is_adopted(machines, t
     for machine in machines.values():
         shutil.copy(tmp_path / "certificates/ca-key.pem", machine.folder)
     machines_guide.adopt({name: Terminal(name, machine) for name, machine in machines.items()}, "later")
+    follow(machines, "schedule-backups")
 
 
 @only_long

@@ -158,7 +158,7 @@ struct BackupSettings: Sendable {
             (configuration.user, configuration.password) = (String(configuration.user[..<colon]), String(configuration.user[colon...].dropFirst()))
         }
         let hasNoLogin: Bool = configuration.user.isEmpty && configuration.password.isEmpty
-        if hasNoLogin, let password = ComposeEnvironment()?.rootPassword {
+        if hasNoLogin, local?.files == nil, let password = ComposeEnvironment()?.rootPassword {
             configuration.user = "root"
             configuration.password = password
         }
@@ -166,7 +166,7 @@ struct BackupSettings: Sendable {
             throw UsageError("--user and a password belong together, and one is missing", status: 2)
         }
         func file(_ name: String) -> String? { flags.text(name).isEmpty ? nil : flags.text(name) }
-        let root: String? = configuration.user.isEmpty ? local?.files?.root : nil
+        let root: String? = configuration.user.isEmpty ? local?.files?.root : local?.files?.besidePassword
         configuration.security.authoritiesFile = file("cacert") ?? local?.files?.authorities
         configuration.security.certificateFile = file("cert") ?? root
         configuration.security.keyFile = file("key") ?? root

@@ -163,8 +163,8 @@ final class CommandContext {
         if given.isEmpty { _ = invocation.supply("endpoints", local.endpoints[0]) }
         guard let files = local.files else { return }
         _ = invocation.supply("cacert", files.authorities)
-        guard text("user").isEmpty, text("auth-jwt-token").isEmpty else { return }
-        for flag in ["cert", "key"] { _ = invocation.supply(flag, files.root) }
+        guard let file = text("user").isEmpty && text("auth-jwt-token").isEmpty ? files.root : files.besidePassword else { return }
+        for flag in ["cert", "key"] { _ = invocation.supply(flag, file) }
     }
 
     private func findEndpoints() throws(ExitError) {

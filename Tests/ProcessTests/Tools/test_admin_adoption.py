@@ -89,6 +89,10 @@ def test_an_adopted_cluster_keeps_what_it_had_and_passes_it_on(site):
         cluster.call(*cluster.certificate, "get", "key", machine=machine)
         assert cluster.call("--user=root:secret", "get", "key", machine=machine, code=None).returncode
         assert retention(machine) == "0"
+    m4.ctl("user", "add", "guest:secret")
+    assert "permission denied" in m4.run("etcdctl", "--user=guest:secret", "get", "key", code=1).stderr
+    assert m4.ctl("--user=root:secret", "get", "key", "--print-value-only") == "first"
+    m4.run("etcd-backup", "--once", "--to=backups", "--user=root:secret")
     assert "add --certificate" in m4.admin("add-application", "app", "/app/", code=1).stderr
     m1.address = f"{site.network}.11"
     for machine in (m1, m2, m3, m4):

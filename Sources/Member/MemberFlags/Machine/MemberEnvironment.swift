@@ -24,8 +24,8 @@ package struct MemberEnvironment {
 package struct LocalLogin {
     /// The own member is first.
     package let endpoints: [String]
-    /// Nil if clients use no TLS.
-    package let files: (authorities: String, root: String)?
+    /// Nil if clients use no TLS. `besidePassword` is a certificate that names no user, for a cluster that demands one of every client.
+    package let files: (authorities: String, root: String, besidePassword: String?)?
 
     /// Nil unless this user can read the machine's credentials, and each of `given` is a member of its cluster.
     package init?(endpoints given: [String]) {
@@ -40,6 +40,7 @@ package struct LocalLogin {
         }
         own.declarePublicHost()
         endpoints = ([own.clientURLs[0]] + others).map(\.text)
-        files = own.isInsecure ? nil : (credentials.authoritiesFile, credentials.rootFile)
+        files =
+            own.isInsecure ? nil : (credentials.authoritiesFile, credentials.rootFile, own.shared.demandsCertificate ? credentials.memberFile : nil)
     }
 }

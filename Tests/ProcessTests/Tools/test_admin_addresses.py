@@ -137,12 +137,14 @@ def test_the_only_survivor_is_rebuilt_at_the_new_addresses(site):
         machine.stop()
         machine.address = f"{site.network}.{number}"
     m2.lose()
-    m3.lose()
-    m1.admin("move", *(f"{machine.name}={machine.address}" for machine in machines))
+    m3.lose("member")
+    for machine in (m1, m3):
+        machine.admin("move", *(f"{one.name}={one.address}" for one in machines))
     m1.admin("restore", "/members/m1")
     m1.start()
+    m2.join(m1.invite(m2))
+    m3.admin("join")
     for machine in (m2, m3):
-        machine.join(m1.invite(machine))
         machine.start()
     await_move(machines)
 

@@ -127,14 +127,6 @@ package struct MachineCredentials: Sendable, Equatable {
         return try authorities.signer.issue(name: Self.memberPrefix + settings.name, hosts: hosts(authorities), until: end)
     }
 
-    /// Like `peerTLS`, for a member that does not run with these settings yet.
-    package func peerTLS(after moved: MachineSettings) throws -> TLSSettings {
-        var (tls, changed) = (peerTLS, self)
-        changed.settings = moved
-        tls.texts[memberFile] = try changed.trialCertificate(by: authorities()).text
-        return tls
-    }
-
     /// Replaces each certificate that is missing, damaged, of another CA, for other hosts or about to expire. Returns the files that it has replaced.
     @discardableResult
     package func renew() throws -> [String] {
@@ -160,10 +152,20 @@ package struct MachineCredentials: Sendable, Equatable {
         return (isMemberNew ? [memberFile] : []) + (isRootNew ? [rootFile] : [])
     }
 
-    /// For connections to the peer ports of the other members.
+    /// For the tools' connections to the peer ports. After a move, the stored certificate has the old address until the member starts.
     package var peerTLS: TLSSettings {
-        var settings: TLSSettings = .init()
-        (settings.identity, settings.authoritiesFile) = (.init(certificateFile: memberFile, keyFile: memberFile), authoritiesFile)
-        return settings
+        var tls = TLSSettings()
+        (tls.identity, tls.authoritiesFile) = (.init(certificateFile: memberFile, keyFile: memberFile), authoritiesFile)
+        let stored = (try? CertificateOwner(CertificateFile(memberFile).leaf()).hosts) ?? []
+        let own = [settings.address, settings.boundAddress.hostText].compactMap(MachineSettings.host)
+        if !own.allSatisfy(stored.contains) { tls.texts[memberFile] = try? trialCertificate(by: authorities()).text }
+        return tls
+    }
+
+    /// As they will be when `moved` is stored.
+    package func with(_ moved: MachineSettings) -> MachineCredentials {
+        var changed = self
+        changed.settings = moved
+        return changed
     }
 }

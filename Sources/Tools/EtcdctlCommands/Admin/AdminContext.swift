@@ -211,6 +211,11 @@ func offline<Value>(_ body: () throws(ToolError) -> Value) throws(ExitError) -> 
     do throws(ToolError) { return try body() } catch { throw ExitError(error.status, error.description) }
 }
 
+/// The same for work that throws any error.
+func withFiles<Value>(_ body: () throws -> Value) throws(ExitError) -> Value {
+    try offline { () throws(ToolError) in try reported(body) }
+}
+
 extension ExitError {
     static func refusal(_ reason: String) -> ExitError { ExitError(ExitError.Status.error, reason + ". Nothing was changed") }
 }

@@ -44,7 +44,8 @@ final class Machine {
         guard configuration.credentials != nil || environment.variables["ETCD_NAME"] != nil else { return nil }
         guard !Self.namesOtherCluster(invocation, configuration, isOfUnit: environment.file != nil) else { return nil }
         (settings, isOfUnit) = (configuration, environment.file != nil)
-        let tls: TLSSettings = configuration.peerSecurity.connecting(as: configuration.peerSecurity.identity)
+        var tls: TLSSettings = configuration.peerSecurity.connecting(as: configuration.peerSecurity.identity)
+        tls.texts = configuration.credentials?.peerTLS.texts ?? [:]
         peers = PeerSurvey(as: tls, from: configuration.credentials?.settings.source, timeout: .seconds(1) + configuration.electionTimeout)
         do throws(TLSError) { if !tls.files.isEmpty { try peers.credentials.current() } } catch {
             throw .arguments("\(error.description). Mount the member's certificates at the same path for etcd-admin")

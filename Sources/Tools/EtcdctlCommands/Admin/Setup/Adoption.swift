@@ -25,7 +25,7 @@ struct Adoption {
         guard let directory = environment.dataDirectory, Files.stamp(DataPaths(directory).member) != nil else { return nil }
         let present = try usage { () throws(UsageError) in try MachineCredentials(in: directory) }
         // With credentials, this may be the repetition of an interrupted adoption.
-        guard present == nil || invocation.isGiven("ca-key") && invocation.arguments.isEmpty || Self.hasOwnAuthority(environment) else { return nil }
+        guard present.map({ $0.settings.isAdopted && (invocation.isGiven("ca-key") || invocation.isGiven("ca")) }) ?? true else { return nil }
         if environment.variables["ETCD_CONFIG_FILE"] != nil {
             throw .refusal("the member in \(directory) has ETCD_CONFIG_FILE. To adopt it, first give it its settings as ETCD_ variables")
         }
@@ -35,10 +35,8 @@ struct Adoption {
         (self.invocation, self.environment, self.flags) = (invocation, environment, flags)
     }
 
-    private static func hasOwnAuthority(_ environment: MemberEnvironment) -> Bool { environment.variables["ETCD_PEER_TRUSTED_CA_FILE"] != nil }
-
     func run() throws(ExitError) {
-        guard flags.credentials == nil || Self.hasOwnAuthority(environment) else {
+        guard flags.credentials == nil || environment.variables["ETCD_PEER_TRUSTED_CA_FILE"] != nil else {
             return Terminal.print("\(flags.name) already has its credentials from etcd-admin. Restart it if it has not started with them yet\n")
         }
         if let flag = ["insecure", "listen", "ports"].first(where: invocation.isGiven) {
@@ -60,8 +58,7 @@ struct Adoption {
         let authorities = try checks.checkFiles(ca: invocation.text("ca"), key: invocation.text("ca-key"))
         var settings = checks.settings()
         if let own = settings, !invocation.arguments.isEmpty, invocation.arguments.map({ $0.lowercased() }) != [own.name.lowercased(), own.address] {
-            checks.note(
-                "Leave out the name and the address: the member is \(own.name) at \(own.address)")
+            checks.note("Leave out the name and the address: the member is \(own.name) at \(own.address)")
         }
         let directories = try offline { () throws(ToolError) in
             var directories = try MemberDirectories(

@@ -4,7 +4,6 @@ import EtcdSystem
 import EtcdWire
 import KeyTools
 import MemberFlags
-import Offline
 import Service
 import TextFormats
 
@@ -59,9 +58,4 @@ struct MemberRound {
         }
         return hasChanged
     }
-}
-
-/// Does work on credentials whose failure ends the tool.
-func withFiles<Value>(_ body: () throws -> Value) throws(ExitError) -> Value {
-    try offline { () throws(ToolError) in try reported(body) }
 }

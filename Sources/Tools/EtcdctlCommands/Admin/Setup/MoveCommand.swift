@@ -79,7 +79,7 @@ enum MoveCommand {
             throw .refusal("\(name) and \(other.name) would both be at \(url.host). Give the new address of each member that has moved")
         }
         // A member that does not answer cannot be checked. If it is too old, its own machine lacks this command.
-        let peers = PeerSurvey(as: try withFiles { try credentials.peerTLS(after: own) }, from: own.source)
+        let peers = PeerSurvey(as: credentials.with(own))
         let answering = peers.ask(after.filter { $0.name != own.name }.map(\.url)).map(\.url)
         let states = peers.machineStates(at: answering)
         let lacking = answering.filter { states[$0] == nil }

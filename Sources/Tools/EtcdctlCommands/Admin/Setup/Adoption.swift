@@ -85,7 +85,7 @@ struct Adoption {
     private func changeSettings() throws -> [String] {
         var remaining = Self.replaced.filter { Variables(ProcessEnvironment.all)[$0] != nil }
         if let file = environment.file {
-            try SettingsFile(file, environment.variables).hand(over: flags.dataDirectory, clearing: Self.replaced)
+            try VariablesFile(file, environment.variables).hand(over: flags.dataDirectory, clearing: Self.replaced)
             return []
         }
         guard ComposeEnvironment() != nil, Files.stamp(".env") != nil else { return remaining }
@@ -93,7 +93,7 @@ struct Adoption {
         try given.take(file: ".env")
         // The tools of `machine.yml` log in with the credentials too, and it derives the URLs from MACHINE_IP.
         let ofTools = ["ETCDCTL_", "ETCD_BACKUP_"].flatMap { prefix in ["CACERT", "CERT", "KEY"].map { prefix + $0 } }
-        try SettingsFile(".env", given).append(clearing: Self.replaced + ofTools + ["MACHINE_IP"])
+        try VariablesFile(".env", given).append(clearing: Self.replaced + ofTools + ["MACHINE_IP"])
         remaining.removeAll { given[$0] != nil || $0.hasSuffix("_URLS") && given["MACHINE_IP"] != nil }
         return remaining
     }

@@ -103,7 +103,7 @@ struct MachineSetup {
         try offline { () throws(ToolError) in try replacement.stopMembers(timeout: admin.wait) }
         RestoreInterruption.enter(.replacing)
         return try offline { () throws(ToolError) in
-            if let file = environment.file { try reported { try SettingsFile(file, environment.variables).hand(over: directories.root) } }
+            if let file = environment.file { try reported { try VariablesFile(file, environment.variables).hand(over: directories.root) } }
             return try replacement.commitWithCredentials(keepingAs: earlier.map(MachineRestore.name))
         }
     }

@@ -6,7 +6,7 @@ import MemberFlags
 /// `/etc/default/etcd` or Compose's `.env`, to which `init` and `join` append.
 ///
 /// A later assignment overrides an earlier one, and an empty value sets nothing. So no line of the user's has to be understood here.
-struct SettingsFile {
+struct VariablesFile {
     private let path: String
     /// With those of the file.
     private let variables: Variables

@@ -50,8 +50,8 @@ package struct MachineCredentials: Sendable, Equatable {
         try store(authorities)
     }
 
-    private func write(_ text: String, to file: String) throws(FileError) {
-        if (try? Files.read(file).string) != text { try Files.replace(file, with: Bytes(text), givingTo: Files.owner(of: path)) }
+    private func write(_ text: String, to file: String, prepare: (String) throws(FileError) -> Void = { _ in }) throws(FileError) {
+        if (try? Files.read(file).string) != text { try Files.replace(file, with: Bytes(text), prepare: prepare) }
     }
 
     package func noteFounding(rootPassword: String) throws(FileError) { try write(rootPassword, to: foundingFile) }
@@ -87,13 +87,16 @@ package struct MachineCredentials: Sendable, Equatable {
         return [String: String](labelledIn: (try? Files.read(movesFile, bytesMax: 1 << 20).string) ?? "").compactMapValues(MachineSettings.host)
     }
 
-    package func store(moves: [String: String]) throws(FileError) {
+    /// With `prepare`, a tool gives the new file to the member's user.
+    package func store(moves: [String: String], prepare: (String) throws(FileError) -> Void = { _ in }) throws(FileError) {
         guard !moves.isEmpty else { return try Files.removeTree(movesFile) }
-        try write(moves.map { "\($0): \($1)\n" }.ordered().joined(), to: movesFile)
+        try write(moves.map { "\($0): \($1)\n" }.ordered().joined(), to: movesFile, prepare: prepare)
     }
 
     /// A running member starts again if its address is another one.
-    package func store(_ moved: MachineSettings) throws(FileError) { try write(moved.text, to: settingsFile) }
+    package func store(_ moved: MachineSettings, prepare: (String) throws(FileError) -> Void) throws(FileError) {
+        try write(moved.text, to: settingsFile, prepare: prepare)
+    }
 
     // MARK: Certificates
 

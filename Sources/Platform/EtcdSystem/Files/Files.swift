@@ -103,15 +103,13 @@ package enum Files {
 
     /// Writes a small file with these contents to `path`, replacing an existing one. Durable on return; a crash leaves either the
     /// old or the new contents.
-    /// `owner` has an effect only for root.
-    package static func replace(_ path: String, with contents: Bytes, givingTo owner: (user: uid_t, group: gid_t)? = nil) throws(FileError) {
+    /// `prepare` gets the path of the complete file before that has its name.
+    package static func replace(_ path: String, with contents: Bytes, prepare: (String) throws(FileError) -> Void = { _ in }) throws(FileError) {
         let temporary = path + ".new"
         do throws(FileError) {
             let file = try FileDescriptor(temporary, [.write, .create, .truncate])
             try file.write(contents.span, at: 0)
-            if let owner, geteuid() == 0, owner.user != 0, unsafe lchown(temporary, owner.user, owner.group) != 0 {
-                throw FileError.last("chown", temporary)
-            }
+            try prepare(temporary)
             try file.sync()
         } catch {
             try? remove(temporary)
@@ -119,12 +117,6 @@ package enum Files {
         }
         try rename(temporary, to: path)
         try syncDirectory(directory(of: path))
-    }
-
-    /// Nil if there is no such file.
-    package static func owner(of path: String) -> (user: uid_t, group: gid_t)? {
-        var status = stat()
-        return unsafe stat(path, &status) == 0 ? (status.st_uid, status.st_gid) : nil
     }
 
     /// `path`, with a number if there is such a file already.

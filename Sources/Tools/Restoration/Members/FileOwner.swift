@@ -26,8 +26,9 @@ package struct FileOwner: Equatable, Sendable {
 
     /// Nil if there is no such file.
     package init?(of path: String) {
-        guard let owner = Files.owner(of: path) else { return nil }
-        (user, group) = owner
+        var status = stat()
+        guard unsafe stat(path, &status) == 0 else { return nil }
+        (user, group) = (status.st_uid, status.st_gid)
     }
 
     package func take(_ path: String) throws(FileError) {

@@ -4,6 +4,7 @@ import EtcdNetwork
 import EtcdSystem
 import KeyTools
 import MemberFlags
+import Restoration
 import TextFormats
 
 /// `etcd-admin move`: tells this machine's member the new addresses of members. It needs no quorum, and writes only the credentials.
@@ -20,9 +21,10 @@ enum MoveCommand {
             let credentials = try Machine.withCredentials(AdminContext(invocation, needsEndpoints: false), for: "move").1
             let own = try settings(after: given, listen: invocation.text("listen"), credentials.settings)
             try check(given, own, credentials)
+            func giveToMember(_ file: String) throws(FileError) { try FileOwner(of: credentials.path)?.take(file) }
             try withFiles {
-                try credentials.store(moves: credentials.moves.merging(given) { $1 })
-                try credentials.store(own)
+                try credentials.store(moves: credentials.moves.merging(given) { $1 }, prepare: giveToMember)
+                try credentials.store(own, prepare: giveToMember)
             }
             let lines = given.map { "\(own.name) \($0.key == own.name ? "is now" : "now dials \($0.key)") at \($0.value)\n" }
             Terminal.print(lines.ordered().joined() + "Run the same command on every other machine. Start a member that is stopped\n")

@@ -332,6 +332,17 @@ def test_machines_serve_in_each_stage_of_a_rotation_and_complete_it(folder, fact
                         f"--endpoints=https://{machine.address}:2379", "get", "key")
 
 
+@opens("adoption")
+def test_an_adopted_member_keeps_its_urls_and_its_demand_and_a_machine_its_own_address(folder, facts):
+    with Machines(folder.path, network=facts["network"]) as site:
+        adopted, behind_nat = site.machine(1).start(), site.machine(2).start()
+        assert adopted.value("key") == "first" and behind_nat.members()[0]["peerURLs"] == ["https://198.51.100.2:2380"]
+        files, login = adopted.data / "credentials", ["--user=root:secret", "get", "key"]
+        assert "certificate required" in adopted.as_client(*login, cacert=files / "ca.pem", code=None).stderr
+        certificate = [f"--{flag}={files}/member.pem" for flag in ("cert", "key")]
+        adopted.as_client(*certificate, *login, cacert=files / "ca.pem", at=f"{adopted.address}:4001")
+
+
 @opens("move")
 def test_machines_complete_a_move_and_keep_their_ports_names_and_link(folder, facts):
     with Machines(folder.path, network=facts["network"]) as site:

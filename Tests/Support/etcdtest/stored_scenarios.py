@@ -16,6 +16,7 @@ import tempfile
 from collections.abc import Callable, Iterator
 from http.client import HTTPSConnection
 
+from .certificates import Authority
 from .cluster import patiently
 from .machines import Machine, Machines
 from .metrics import scrape, values
@@ -335,6 +336,29 @@ def move(folder: StoredFolder) -> States:
     yield "move", facts
 
 
+def adoption(folder: StoredFolder) -> States:
+    """A member that demanded client certificates, and took none for a login, was adopted. Another machine is behind NAT, and has never started."""
+    with Machines(folder.path, folder.programs) as site:
+        machine, authority = site.machine(1), Authority(folder.path, days=36500)
+        own = authority.issue("m1", hosts=(machine.address, "lb.example"))
+        peer, client = (f"https://{machine.address}:{port}" for port in (2380, 2379))
+        machine.variables |= {
+            "ETCD_NAME": "m1", "ETCD_JOIN_WHEN_ADDED": "", "ETCD_LISTEN_PEER_URLS": peer, "ETCD_INITIAL_ADVERTISE_PEER_URLS": peer,
+            "ETCD_LISTEN_CLIENT_URLS": f"{client},https://{machine.address}:4001", "ETCD_ADVERTISE_CLIENT_URLS": client}
+        for side in ("ETCD_", "ETCD_PEER_"):
+            files = {"CERT_FILE": own.certificate, "KEY_FILE": own.key, "TRUSTED_CA_FILE": authority.certificate}
+            machine.variables |= {side + name: str(file) for name, file in files.items()}
+        machine.start()
+        for words in (["put", "key", "first"], ["user", "add", "root:secret"], ["user", "grant-role", "root", "root"], ["auth", "enable"]):
+            machine.as_client(f"--cert={own.certificate}", f"--key={own.key}", *words, cacert=authority.certificate)
+        machine.admin("init", "--ca-key", authority.key)
+        machine.stop(signal.SIGTERM)
+        site.machine(2).admin("init", "m2", "198.51.100.2", "--listen", f"{site.network}.2")
+        for handed in [path for path in folder.path.iterdir() if path.is_file()]:
+            handed.unlink()
+    yield "adoption", {"network": site.network}
+
+
 def _switch_authority(machine: Machine) -> None:
     """Sends a member the first of the two stages of `rotate-ca finish`, as that command does."""
     files = machine.data / "credentials"
@@ -414,7 +438,8 @@ def certificates(member: Process) -> dict[str, str]:
 SCENARIOS: dict[str, Callable[[StoredFolder], States]] = {
     scenario.__name__: scenario
     for scenario in (
-        checkpoints, damage, wipe, readdition, images, histories, sites, restores, machines, credentials, rotation, move, backups, services)}
+        checkpoints, damage, wipe, readdition, images, histories, sites, restores, machines, credentials, rotation, move, adoption, backups,
+        services)}
 
 
 def store(name: str, programs: pathlib.Path, output: pathlib.Path) -> None:

@@ -36,7 +36,7 @@ extension MachineAgent {
         // This member may not know yet that the invitation was used.
         let known = membership.members()
         let needsList = rule.refusal(known) == nil && rule.needsQuorum(known)
-        let list = needsList ? try membership.calling(within: .seconds(8)) { try $0.memberList().members } : known
+        let list = needsList ? try membership.calling { try $0.memberList().members } : known
         let (authorities, shared) = (try credentials.authorities(), credentials.settings.shared.text)
         // A machine that is about to be distrusted can still sign an invitation, and must not get the new key.
         let rotation = authorities.stage == .settled ? nil : MachineAuthorities.refusalDuringRotation

@@ -24,8 +24,8 @@ final class MachineMembership: Sendable {
     private let waker: Waker = .init()
     private let state: Mutex<(isReady: Bool, wait: SelfPromotion.Wait?, logged: Set<String>)> = .init((false, nil, []))
 
-    /// Each call makes a TLS connection, which takes several round trips.
-    private static let timeout: Interval = .seconds(10)
+    /// How long a call may be without progress. Each makes a TLS connection, whose round trips may together take longer.
+    private static let silenceMax: Interval = .seconds(8)
 
     init(
         _ credentials: MachineCredentials, id: MemberID, peerURLs: [TransportURL], dialer: Dialer, logger: Logger,
@@ -83,7 +83,7 @@ final class MachineMembership: Sendable {
     }
 
     /// Calls the cluster as root, by default at its voters. Any thread.
-    func calling<Value>(at urls: [String]? = nil, within timeout: Interval = timeout, _ call: (BlockingClient) throws -> Value) throws -> Value {
+    func calling<Value>(at urls: [String]? = nil, _ call: (BlockingClient) throws -> Value) throws -> Value {
         var configuration = ClientConfiguration(endpoints: (urls ?? voterURLs).map { Endpoint($0) })
         if !credentials.settings.isInsecure {
             configuration.security.authoritiesFile = credentials.authoritiesFile
@@ -91,7 +91,7 @@ final class MachineMembership: Sendable {
         }
         let client = try BlockingClient(configuration)
         defer { client.close() }
-        client.timeout = timeout.seconds
+        (client.timeout, client.silenceMax) = (nil, Self.silenceMax)
         return try call(client)
     }
 
@@ -131,7 +131,7 @@ final class MachineMembership: Sendable {
     private func isReadyToVote(_ learner: Etcdserverpb.Member) throws -> Bool {
         guard let stored = try learner.peerURLs.first.map(TransportURL.init) else { return false }
         let url = credentials.movedURL(ofMember: learner.name, at: stored) ?? stored
-        return try HTTP1ClientRequest(ofPeer: MachinePage.promotion.rawValue, timeout: Self.timeout).ask(url, dialer: dialer).get().body.string
+        return try HTTP1ClientRequest(ofPeer: MachinePage.promotion.rawValue, timeout: Self.silenceMax).ask(url, dialer: dialer).get().body.string
             == "true"
     }
 }
